@@ -18,7 +18,7 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 
 	@Override
 	public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-		hints.resources().registerPattern("org/lockspring/jdbc/schema-*.sql");
+		hints.resources().registerPattern("org/lockspring/jdbc/*.sql");
 		ReflectionHints reflection = hints.reflection();
 		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "kotlin.reflect.full.KClasses",
 				"kotlinx.coroutines.reactor.MonoKt")) {

@@ -11,6 +11,7 @@ import org.lockspring.LockHolder;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.fencing.StoredOwner;
 
 /**
  * The locks of one namespace that all instances hold, read from the stores. Locks that
@@ -77,7 +78,7 @@ public final class HeldLocks {
 		String name = this.names.of(key);
 		return this.backends.stream().anyMatch((backend) -> {
 			StoredLock lock = backend.find(name);
-			return lock != null && lock.owner().equals(owner) && LockLines.join(backend.delete(lock));
+			return lock != null && StoredOwner.matches(lock.owner(), owner) && LockLines.join(backend.delete(lock));
 		});
 	}
 

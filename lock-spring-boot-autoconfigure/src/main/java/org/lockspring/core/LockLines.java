@@ -34,6 +34,7 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockLine.Effect;
 import org.lockspring.core.LockLine.Event;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StoredOwner;
 
 /**
  * Keeps the {@link LockLine} of each lock that this process holds or wants, and carries
@@ -552,7 +553,7 @@ final class LockLines implements AutoCloseable {
 	boolean revoke(String key, String owner, RuntimeException cause) {
 		LockLine line = this.lines.get(this.names.of(key));
 		LockLine.Hold hold = (line != null) ? line.hold() : null;
-		if (hold == null || !hold.attempt().owner().equals(owner)) {
+		if (hold == null || !StoredOwner.matches(owner, hold.attempt().owner())) {
 			return false;
 		}
 		lease(hold.caller()).lose(cause);

@@ -1,11 +1,8 @@
 package org.lockspring.jdbc;
 
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.sql.Connection;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,12 +14,12 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.fencing.StoredOwner;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
-import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * The table {@code lock_fence}, which remembers the newest token of each resource. A
@@ -31,15 +28,16 @@ import org.springframework.util.function.ThrowingSupplier;
  *
  * @param namespace the origin of the tokens
  */
-record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String namespace) {
+record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String namespace, OwnerColumn owners) {
 
 	private static final Log logger = LogFactory.getLog(FenceTable.class);
 
-	// Equal tokens belong to the same acquisition if one of them has no owner
+	// Equal tokens belong to the same acquisition if one of them has no owner. A row may
+	// have either form of the owner, because its column can be widened at any time
 	private static final String UPDATE = """
 			UPDATE lock_fence SET token = :token, owner = :owner, updated_at = CURRENT_TIMESTAMP(6)
 			WHERE resource = :resource AND namespace = :namespace
-			AND (token < :token OR (token = :token AND (owner = :owner OR owner = '' OR :owner = '')))""";
+			AND (token < :token OR (token = :token AND (owner IN (:text, :digest) OR owner = '' OR :owner = '')))""";
 
 	private static final String INSERT = """
 			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
@@ -54,7 +52,7 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
 			WHERE held.namespace = excluded.namespace AND (held.token < excluded.token
 				OR (held.token = excluded.token
-					AND (held.owner = excluded.owner OR held.owner = '' OR excluded.owner = '')))""";
+					AND (held.owner IN (:text, :digest) OR held.owner = '' OR excluded.owner = '')))""";
 
 	private static final String SELECT = "SELECT token, owner, namespace, updated_at FROM lock_fence "
 			+ "WHERE resource = :resource";
@@ -69,12 +67,10 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 	// Neither control characters nor lone surrogates
 	private static final Pattern PLAIN_RESOURCE = Pattern.compile("(?!" + HASHED + ")[^\\p{Cc}\\p{Cs}]{0,256}");
 
-	// Some databases ignore spaces at the end
-	private static final Pattern PLAIN_OWNER = Pattern.compile("([ -~]{0,254}[!-~])?");
-
-	FenceTable(JdbcTemplate jdbc, String namespace) {
+	FenceTable(JdbcTemplate jdbc, String namespace, OwnerColumn owners) {
 		this(new NamedParameterJdbcTemplate(jdbc),
-				Objects.requireNonNull(jdbc.execute((ConnectionCallback<JdbcDialect>) JdbcDialect::of)), namespace);
+				Objects.requireNonNull(jdbc.execute((ConnectionCallback<JdbcDialect>) JdbcDialect::of)), namespace,
+				owners);
 	}
 
 	void require() {
@@ -152,16 +148,10 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 		boolean fits = PLAIN_RESOURCE.matcher(resource).matches()
 				&& resource.getBytes(StandardCharsets.UTF_8).length <= MAX_RESOURCE_BYTES;
 		String owner = token.owner();
-		return Map.of("resource", this.dialect.key(fits ? resource : HASHED + sha256(resource)), "token", token.value(),
-				"owner", PLAIN_OWNER.matcher(owner).matches() ? owner : sha256(owner), "namespace", this.namespace);
-	}
-
-	private static String sha256(String text) {
-		MessageDigest sha256 = ThrowingSupplier.of(() -> MessageDigest.getInstance("SHA-256")).get();
-		// An encoder would replace lone surrogates
-		ByteBuffer bytes = ByteBuffer.allocate(2 * text.length());
-		bytes.asCharBuffer().put(text);
-		return HexFormat.of().formatHex(sha256.digest(bytes.array()));
+		return Map.of("resource", this.dialect.key(fits ? resource : HASHED + StoredOwner.digest(resource)), "token",
+				token.value(), "owner", this.owners.fit(this.jdbc.getJdbcTemplate(), owner), "text",
+				StoredOwner.fit(owner, Integer.MAX_VALUE), "digest", StoredOwner.digest(owner), "namespace",
+				this.namespace);
 	}
 
 	private void insertUnlessPresent(Map<String, ?> row) {
@@ -193,7 +183,7 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 		else if (newest > token.value()) {
 			reason = "a later acquisition has claimed it, so this lease has ended";
 		}
-		else if (!owner.equals(claimed.get("owner"))) {
+		else if (!StoredOwner.matches(owner, token.owner())) {
 			reason = ("two acquisitions, '%s' and '%s', have the same token. The store of the locks repeats its "
 					+ "tokens, and its locks do not exclude each other")
 				.formatted(owner, claimed.get("owner"));

@@ -58,6 +58,8 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	/** The table in the transactions of the application. */
 	private final SingletonSupplier<FenceTable> table;
 
+	private final OwnerColumn owners = new OwnerColumn("lock_fence");
+
 	private final AutoCommitDataSource autoCommit;
 
 	private final LockHousekeeping housekeeping;
@@ -246,7 +248,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	private FenceTable table(DataSource connections) {
 		JdbcTemplate jdbc = new JdbcTemplate(connections);
 		jdbc.setQueryTimeout((int) Math.ceil(this.claimTimeout.toNanos() / 1e9));
-		return new FenceTable(jdbc, this.namespace);
+		return new FenceTable(jdbc, this.namespace, this.owners);
 	}
 
 	private void use(DataSource connections, Consumer<FenceTable> statements) {

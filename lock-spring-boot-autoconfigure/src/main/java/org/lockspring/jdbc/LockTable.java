@@ -39,8 +39,9 @@ final class LockTable {
 
 	private static final String RELEASE = "UPDATE lock_entry SET expires_at = 0" + OWN_ROW;
 
+	// An operator may release the row of an instance that has seen a wider column
 	private static final String ABANDON = "UPDATE lock_entry SET expires_at = 0 "
-			+ "WHERE name = :name AND owner = :owner AND expires_at > {now}";
+			+ "WHERE name = :name AND owner IN (:owner, :text) AND expires_at > {now}";
 
 	private static final String RAISE = "UPDATE lock_entry SET token = :token WHERE name = :name AND token < :token";
 
@@ -63,6 +64,8 @@ final class LockTable {
 
 	private final int timeout;
 
+	private final OwnerColumn owners = new OwnerColumn("lock_entry");
+
 	/** {@code null} if the database has not answered yet. */
 	private volatile @Nullable JdbcDialect dialect;
 
@@ -79,7 +82,7 @@ final class LockTable {
 	Acquisition acquire(LockAttempt attempt, String predecessor, boolean transferable) {
 		Answer answer = call("Lock " + attempt.description() + " could not be acquired", (dialect) -> {
 			MapSqlParameterSource row = row(dialect, attempt).addValue("ttl", micros(attempt.ttl()))
-				.addValue("predecessor", predecessor);
+				.addValue("predecessor", stored(predecessor));
 			if (dialect == JdbcDialect.MYSQL) {
 				GeneratedKeyHolder keys = new GeneratedKeyHolder();
 				this.jdbc.update(dialect.acquire(), row, keys);
@@ -127,8 +130,8 @@ final class LockTable {
 	 * @return whether the attempt had acquired it
 	 */
 	boolean abandon(LockAttempt attempt) {
-		return call("Lock " + attempt.description() + " could not be released",
-				(dialect) -> this.jdbc.update(dialect.withClock(ABANDON), row(dialect, attempt)) > 0);
+		return call("Lock " + attempt.description() + " could not be released", (dialect) -> this.jdbc
+			.update(dialect.withClock(ABANDON), row(dialect, attempt).addValue("text", attempt.owner())) > 0);
 	}
 
 	/** Raise the token of a lock that was acquired before. */
@@ -185,8 +188,13 @@ final class LockTable {
 		return found.isEmpty() ? new Answer(false, 0, 0, "") : found.get(0);
 	}
 
-	private static MapSqlParameterSource row(JdbcDialect dialect, LockAttempt attempt) {
-		return new MapSqlParameterSource("name", dialect.key(attempt.name())).addValue("owner", attempt.owner());
+	private MapSqlParameterSource row(JdbcDialect dialect, LockAttempt attempt) {
+		return new MapSqlParameterSource("name", dialect.key(attempt.name())).addValue("owner",
+				stored(attempt.owner()));
+	}
+
+	private String stored(String owner) {
+		return this.owners.fit(this.jdbc.getJdbcTemplate(), owner);
 	}
 
 	private static long micros(Duration duration) {

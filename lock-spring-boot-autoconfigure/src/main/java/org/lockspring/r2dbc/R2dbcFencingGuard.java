@@ -12,6 +12,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.fencing.StoredOwner;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -30,18 +31,25 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 	// Equal tokens belong to the same acquisition if one of them has no owner
 	private static final String IF_ACCEPTED = """
 			held.namespace = asked.namespace AND (held.token < asked.token OR (held.token = asked.token
-				AND (held.owner = asked.owner OR held.owner = '' OR asked.owner = '')))""";
+				AND (held.owner IN ($3, $5) OR held.owner = '' OR asked.owner = '')))""";
 
+	// R2DBC does not report the width of a column, so each statement looks it up, and
+	// stores the digest ($5) of an owner ($3) that does not fit
 	private static final String POSTGRESQL = """
 			INSERT INTO lock_fence AS held (resource, token, owner, namespace, updated_at)
-			VALUES ($1, $2, $3, $4, CLOCK_TIMESTAMP())
+			VALUES ($1, $2, CASE WHEN LENGTH($3) > (SELECT NULLIF(atttypmod, -1) - 4 FROM pg_attribute
+				WHERE attrelid = 'lock_fence'::regclass AND attname = 'owner') THEN $5 ELSE $3 END,
+				$4, CLOCK_TIMESTAMP())
 			ON CONFLICT (resource) DO UPDATE
 			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
 			WHERE\s""" + IF_ACCEPTED.replace("asked.", "excluded.");
 
 	private static final String H2 = """
 			MERGE INTO lock_fence AS held
-			USING (VALUES (CAST($1 AS VARCHAR), CAST($2 AS BIGINT), CAST($3 AS VARCHAR), CAST($4 AS VARCHAR)))
+			USING (VALUES (CAST($1 AS VARCHAR), CAST($2 AS BIGINT),
+				CASE WHEN LENGTH(CAST($3 AS VARCHAR)) > (SELECT MIN(CHARACTER_MAXIMUM_LENGTH) FROM INFORMATION_SCHEMA.COLUMNS
+					WHERE TABLE_SCHEMA = CURRENT_SCHEMA AND UPPER(TABLE_NAME) = 'LOCK_FENCE' AND UPPER(COLUMN_NAME) = 'OWNER')
+					THEN CAST($5 AS VARCHAR) ELSE CAST($3 AS VARCHAR) END, CAST($4 AS VARCHAR)))
 				AS asked (resource, token, owner, namespace)
 			ON held.resource = asked.resource
 			WHEN NOT MATCHED THEN INSERT (resource, token, owner, namespace, updated_at)
@@ -119,7 +127,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			.bind(0, resource)
 			.bind(1, token.value())
 			.bind(2, token.owner())
-			.bind(3, this.namespace);
+			.bind(3, this.namespace)
+			.bind(4, StoredOwner.digest(token.owner()));
 		return Flux.from(statement.execute())
 			.flatMap(Result::getRowsUpdated)
 			.reduce(0L, Long::sum)

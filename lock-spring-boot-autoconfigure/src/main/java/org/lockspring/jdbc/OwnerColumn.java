@@ -1,0 +1,52 @@
+package org.lockspring.jdbc;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+import org.lockspring.fencing.StoredOwner;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.ResultSetExtractor;
+
+/**
+ * The column {@code owner} of one table, which has 64 or 255 characters, depending on the
+ * release that created it. The width is read before the first write: a failed write would
+ * abort a PostgreSQL transaction, and MySQL may truncate the value silently.
+ */
+final class OwnerColumn {
+
+	private final String query;
+
+	/**
+	 * The widths by JDBC URL, because a routing data source has several databases. They
+	 * are never read again, so that a lease keeps its owner while the column is widened.
+	 */
+	private final Map<String, Integer> widths = new ConcurrentHashMap<>();
+
+	OwnerColumn(String table) {
+		// Reads no row, so that MySQL does not take the transaction's snapshot yet
+		this.query = "SELECT owner FROM " + table + " WHERE 1 = 0";
+	}
+
+	/** Return an owner as the database behind a template can store it. */
+	String fit(JdbcTemplate jdbc, String owner) {
+		return StoredOwner.fit(owner, width(jdbc));
+	}
+
+	private int width(JdbcTemplate jdbc) {
+		String url = String
+			.valueOf(jdbc.execute((ConnectionCallback<String>) (connection) -> connection.getMetaData().getURL()));
+		Integer known = this.widths.get(url);
+		if (known != null) {
+			return known;
+		}
+		// Not in computeIfAbsent, where callers would wait for each other without a
+		// timeout
+		int width = Objects.requireNonNull(
+				jdbc.query(this.query, (ResultSetExtractor<Integer>) (result) -> result.getMetaData().getPrecision(1)));
+		// Some drivers report no width for a column without a limit
+		return this.widths.computeIfAbsent(url, (key) -> (width > 0) ? width : Integer.MAX_VALUE);
+	}
+
+}

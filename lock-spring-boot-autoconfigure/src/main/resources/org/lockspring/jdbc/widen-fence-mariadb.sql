@@ -1,0 +1,1 @@
+ALTER TABLE lock_fence MODIFY owner VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL;

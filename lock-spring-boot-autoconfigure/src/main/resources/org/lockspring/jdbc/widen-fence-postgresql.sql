@@ -1,0 +1,1 @@
+ALTER TABLE lock_fence ALTER COLUMN owner TYPE VARCHAR(255);
