@@ -4,6 +4,7 @@ import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockBackends;
 import org.lockspring.once.LockRuns;
@@ -50,8 +51,11 @@ final class LockOnceCheck {
 		try {
 			runs.list(0);
 		}
-		catch (LockUnavailableException ex) {
-			if (!ex.isRetryable()) {
+		catch (InvalidLockDefinitionException ex) {
+			throw ex;
+		}
+		catch (RuntimeException ex) {
+			if (ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable()) {
 				throw method.refuse("its work is done once ('once'), and no table remembers this",
 						String.valueOf(ex.getMessage()));
 			}

@@ -13,9 +13,7 @@ import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResolver;
-import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
-import org.springframework.dao.DataAccessException;
 import org.springframework.util.StringUtils;
 
 /**
@@ -36,7 +34,12 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 		DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
 		settings.setMode(properties.getInitializeSchema());
 		settings.setContinueOnError(properties.isContinueOnError());
-		if (properties.getInitializeSchema() == DatabaseInitializationMode.ALWAYS || isEmbedded(dataSource)) {
+		boolean creates = switch (properties.getInitializeSchema()) {
+			case ALWAYS -> true;
+			case EMBEDDED -> isEmbedded(dataSource);
+			case NEVER -> false;
+		};
+		if (creates) {
 			PlatformPlaceholderDatabaseDriverResolver resolver = new PlatformPlaceholderDatabaseDriverResolver();
 			String platform = properties.getPlatform();
 			settings.setSchemaLocations(
@@ -48,8 +51,15 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 
 	private static boolean isEmbedded(DataSource dataSource) {
 		ClassLoader classLoader = LockTableInitializer.class.getClassLoader();
-		return EmbeddedDatabaseConnection.get(classLoader) != EmbeddedDatabaseConnection.NONE
-				&& EmbeddedDatabaseConnection.isEmbedded(dataSource);
+		try {
+			return EmbeddedDatabaseConnection.get(classLoader) != EmbeddedDatabaseConnection.NONE
+					&& EmbeddedDatabaseConnection.isEmbedded(dataSource);
+		}
+		catch (RuntimeException ex) {
+			// A routing data source without a tenant may throw any exception
+			logger.debug("The data source has no database at startup, so no table is created", ex);
+			return false;
+		}
 	}
 
 	/**
@@ -64,7 +74,10 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 		try {
 			check.run();
 		}
-		catch (LockUnavailableException | DataAccessException ex) {
+		catch (InvalidLockDefinitionException ex) {
+			throw ex;
+		}
+		catch (RuntimeException ex) {
 			if (ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable()) {
 				throw new InvalidLockDefinitionException(methods.toString(),
 						"the locks of these methods need the table " + table + ", which is missing or cannot be used",

@@ -5,9 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-import org.lockspring.LockException;
 import org.lockspring.backend.Assumption;
-import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -36,7 +34,7 @@ final class DatabaseAssumptions {
 					.withEvidence(settings.isEmpty() ? null : !NOT_DURABLE.matcher(settings).find(), settings);
 			});
 		}
-		catch (LockException | DataAccessException ex) {
+		catch (RuntimeException ex) {
 			return DURABILITY.withEvidence(null, String.valueOf(ex.getMessage()));
 		}
 	}
@@ -58,7 +56,7 @@ final class DatabaseAssumptions {
 							String.join(", ", timeouts));
 			});
 		}
-		catch (LockException | DataAccessException ex) {
+		catch (RuntimeException ex) {
 			return unknown.withEvidence(null, String.valueOf(ex.getMessage()));
 		}
 	}
@@ -78,7 +76,7 @@ final class DatabaseAssumptions {
 				default -> "READ UNCOMMITTED";
 			});
 		}
-		catch (LockException | DataAccessException ex) {
+		catch (RuntimeException ex) {
 			return unknown.withEvidence(null, String.valueOf(ex.getMessage()));
 		}
 	}
