@@ -2,11 +2,13 @@ package org.lockspring.actuate;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.StoreProbe;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.fencing.FencingGuard;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
@@ -36,17 +38,32 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 
 	private final LockAssumptions assumptions;
 
+	private final Supplier<List<FencingGuard>> guards;
+
 	/**
-	 * Create an indicator.
+	 * Create an indicator that claims no fencing token.
 	 * @param template whose callers may wait
 	 * @param stores asks the stores
 	 * @param assumptions knows which stores are in use, and what does not hold
 	 */
 	public LockHealthIndicator(LockTemplate template, StoreProbe stores, LockAssumptions assumptions) {
+		this(template, stores, assumptions, List::of);
+	}
+
+	/**
+	 * Create an indicator that is also {@code DOWN} if a fencing token cannot be claimed.
+	 * @param template whose callers may wait
+	 * @param stores asks the stores
+	 * @param assumptions knows which stores are in use, and what does not hold
+	 * @param guards supplies the guards at which every CORRECTNESS lock claims its token
+	 */
+	public LockHealthIndicator(LockTemplate template, StoreProbe stores, LockAssumptions assumptions,
+			Supplier<List<FencingGuard>> guards) {
 		super("The health of the locks is not known");
 		this.template = template;
 		this.stores = stores;
 		this.assumptions = assumptions;
+		this.guards = guards;
 	}
 
 	@Override
@@ -56,7 +73,7 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 		if (!unmet.isEmpty()) {
 			builder.status(DEGRADED).withDetail("unmetAssumptions", unmet);
 		}
-		this.stores.probe(this.assumptions.modes()).forEach((store, failure) -> {
+		this.stores.probe(this.assumptions.modes(), this.guards.get()).forEach((store, failure) -> {
 			builder.withDetail(store, failure.map(Throwable::getMessage).orElse("grants locks"));
 			failure.ifPresent((reason) -> builder.down());
 		});

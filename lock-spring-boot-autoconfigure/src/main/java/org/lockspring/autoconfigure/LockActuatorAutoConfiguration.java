@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure;
 
+import java.util.List;
 import java.util.Set;
 
 import org.lockspring.actuate.LockHealthIndicator;
@@ -10,6 +11,7 @@ import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.fencing.FencingGuard;
 import org.lockspring.once.LockRuns;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
@@ -41,14 +43,16 @@ public final class LockActuatorAutoConfiguration implements AopInfrastructureBea
 	@ConditionalOnClass({ HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class })
 	@ConditionalOnEnabledHealthIndicator("lock")
 	@ConditionalOnBean({ LockTemplate.class, LockAssumptions.class })
+	@EnableConfigurationProperties(LockProperties.class)
 	static class Health implements AopInfrastructureBean {
 
 		/** The name of the bean is the name of the indicator. */
 		@Bean
 		@ConditionalOnMissingBean(name = { "lockHealthIndicator", "lockHealthContributor" })
 		LockHealthIndicator lockHealthIndicator(LockTemplate template, LockBackends backends, LockSettings settings,
-				LockAssumptions assumptions) {
-			return new LockHealthIndicator(template, new StoreProbe(backends, settings), assumptions);
+				LockAssumptions assumptions, ObjectProvider<FencingGuard> guards, LockProperties properties) {
+			return new LockHealthIndicator(template, new StoreProbe(backends, settings), assumptions,
+					() -> properties.fencing().claimOnAcquire() ? guards.orderedStream().toList() : List.of());
 		}
 
 	}

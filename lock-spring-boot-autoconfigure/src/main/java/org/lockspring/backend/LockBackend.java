@@ -172,6 +172,15 @@ public interface LockBackend {
 	}
 
 	/**
+	 * Return whether the health check can acquire a lock from the calling thread.
+	 * @return {@code false} if the store depends on the caller, for example on its
+	 * tenant, and this thread has none
+	 */
+	default boolean supportsProbe() {
+		return true;
+	}
+
+	/**
 	 * The time during which a listener is notified.
 	 */
 	@FunctionalInterface

@@ -107,6 +107,14 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	}
 
 	/**
+	 * Create an owner as every acquisition of this instance has one.
+	 * @return a unique text of up to 255 printable ASCII characters
+	 */
+	public String newOwner() {
+		return new Owners(this.instance).get();
+	}
+
+	/**
 	 * Complete a request with the default durations.
 	 * @param request a request
 	 * @return the request, with a ttl, a wait time, and a limit for its renewal

@@ -76,4 +76,14 @@ public interface FencingGuard {
 		return false;
 	}
 
+	/**
+	 * Return whether the health check may claim from the calling thread. It claims a
+	 * resource that no application uses.
+	 * @return {@code false} by default, because a guard may know only the application's
+	 * resources
+	 */
+	default boolean supportsProbe() {
+		return false;
+	}
+
 }

@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.RecoverableDataAccessException;
@@ -139,6 +140,22 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 			.requireNonNull(ReflectionUtils.findMethod(routing.getClass(), "determineTargetDataSource"));
 		ReflectionUtils.makeAccessible(route);
 		return forWriting(() -> (DataSource) Objects.requireNonNull(ReflectionUtils.invokeMethod(route, routing)));
+	}
+
+	/**
+	 * Return whether a data source has a database for the calling thread. Does not
+	 * connect.
+	 */
+	static boolean hasRoute(@Nullable DataSource dataSource) {
+		if (dataSource instanceof DelegatingDataSource delegating) {
+			return hasRoute(delegating.getTargetDataSource());
+		}
+		try {
+			return !(dataSource instanceof AbstractRoutingDataSource routing) || hasRoute(route(routing));
+		}
+		catch (SQLException ex) {
+			return false;
+		}
 	}
 
 	/**

@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.LockException;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
@@ -193,6 +192,11 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		return this.table.obtain().dialect() == JdbcDialect.POSTGRESQL;
 	}
 
+	@Override
+	public boolean supportsProbe() {
+		return AutoCommitDataSource.hasRoute(this.dataSource);
+	}
+
 	private <T> T withConnection(ConnectionCallback<T> callback) {
 		return Objects.requireNonNull(new JdbcTemplate(this.dataSource).execute(callback));
 	}
@@ -226,7 +230,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 			requireTable();
 			table = table.withEvidence(true, "");
 		}
-		catch (LockException | DataAccessException ex) {
+		catch (RuntimeException ex) {
 			boolean missing = ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable();
 			table = table.withEvidence(missing ? Boolean.FALSE : null, String.valueOf(ex.getMessage()));
 		}

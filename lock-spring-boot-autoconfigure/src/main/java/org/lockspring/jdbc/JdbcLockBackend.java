@@ -156,6 +156,11 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 	}
 
 	@Override
+	public boolean supportsProbe() {
+		return AutoCommitDataSource.hasRoute(this.dataSource);
+	}
+
+	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
 		return acquire(attempt, attempt.owner());
 	}

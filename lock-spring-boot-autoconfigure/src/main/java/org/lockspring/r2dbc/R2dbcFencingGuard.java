@@ -14,6 +14,7 @@ import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.StoredOwner;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.r2dbc.connection.lookup.AbstractRoutingConnectionFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -105,6 +106,11 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 							"A transaction of an older holder may still be open, or the table lock_fence is missing"),
 					ex, true);
 		}
+	}
+
+	@Override
+	public boolean supportsProbe() {
+		return !(this.connectionFactory instanceof AbstractRoutingConnectionFactory);
 	}
 
 	/**

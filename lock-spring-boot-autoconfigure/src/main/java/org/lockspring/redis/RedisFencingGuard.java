@@ -85,6 +85,11 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 		this.retention = Long.toString(retention.toMillis());
 	}
 
+	@Override
+	public boolean supportsProbe() {
+		return true;
+	}
+
 	/**
 	 * {@inheritDoc}
 	 * @throws LockUnavailableException if Redis does not answer, or refuses the request
