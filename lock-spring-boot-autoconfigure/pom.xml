@@ -362,26 +362,6 @@
 					<!-- TestServersListener prints a line for each class -->
 					<printSummary>false</printSummary>
 				</configuration>
-				<executions>
-					<execution>
-						<id>default-test</id>
-						<configuration>
-							<excludedGroups>interleavings,${tests.excluded}</excludedGroups>
-						</configuration>
-					</execution>
-					<execution>
-						<!-- The model checker transforms every class that is loaded: in a JVM of their own these are few -->
-						<id>interleavings</id>
-						<goals>
-							<goal>test</goal>
-						</goals>
-						<configuration>
-							<groups>interleavings</groups>
-							<argLine>-XX:+UseSerialGC</argLine>
-							<failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-						</configuration>
-					</execution>
-				</executions>
 			</plugin>
 			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
