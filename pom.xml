@@ -47,12 +47,16 @@
 		<embedded-redis.version>1.4.3</embedded-redis.version>
 		<error-prone.version>2.42.0</error-prone.version>
 		<flatten.version>1.7.3</flatten.version>
+		<japicmp.version>0.27.0</japicmp.version>
 		<jetcd.version>0.8.7</jetcd.version>
 		<mongo-java-server.version>1.47.0</mongo-java-server.version>
 		<nullaway.version>0.14.3</nullaway.version>
+		<properties-plugin.version>1.2.1</properties-plugin.version>
 		<shedlock.version>7.10.1</shedlock.version>
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
 		<spring-retry.version>2.0.12</spring-retry.version>
+		<!-- @InlineMe would be a dependency of every user -->
+		<error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:InlineMeSuggester:OFF -XepExcludedPaths:${lint.excluded}</error-prone>
 		<!-- Test JVMs at once, more than processors: most of their time the tests wait for a server -->
 		<forkCount>4</forkCount>
 		<!-- Tags of tests that only a profile runs -->
@@ -146,6 +150,24 @@
 	<build>
 		<plugins>
 			<plugin>
+				<groupId>org.codehaus.mojo</groupId>
+				<artifactId>properties-maven-plugin</artifactId>
+				<version>${properties-plugin.version}</version>
+				<executions>
+					<execution>
+						<phase>initialize</phase>
+						<goals>
+							<goal>read-project-properties</goal>
+						</goals>
+						<configuration>
+							<files>
+								<file>${maven.multiModuleProjectDirectory}/.mvn/lint.properties</file>
+							</files>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
+			<plugin>
 				<groupId>io.spring.javaformat</groupId>
 				<artifactId>spring-javaformat-maven-plugin</artifactId>
 				<version>${spring-javaformat.version}</version>
@@ -171,12 +193,12 @@
 					<configuration>
 						<fork>true</fork>
 						<showWarnings>true</showWarnings>
+						<compilerArgument>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:CustomContractAnnotations=org.springframework.lang.Contract</compilerArgument>
 						<compilerArgs combine.children="append">
 							<arg>-Xlint:all,-classfile,-processing,-serial,-try</arg>
 							<arg>-Werror</arg>
 							<arg>-XDcompilePolicy=simple</arg>
 							<arg>--should-stop=ifError=FLOW</arg>
-							<arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:CustomContractAnnotations=org.springframework.lang.Contract</arg>
 							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
 							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
 							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
@@ -211,14 +233,10 @@
 					</configuration>
 					<executions>
 						<execution>
-							<!-- Error Prone looks at the main code only -->
+							<!-- Error Prone without NullAway -->
 							<id>default-testCompile</id>
 							<configuration>
-								<compilerArgs combine.self="override">
-									<arg>-Xlint:all,-classfile,-processing,-serial,-try</arg>
-									<arg>-Werror</arg>
-								</compilerArgs>
-								<annotationProcessorPaths combine.self="override"/>
+								<compilerArgument>${error-prone} -Xep:NullAway:OFF</compilerArgument>
 								<proc>none</proc>
 							</configuration>
 						</execution>
@@ -253,7 +271,7 @@
 			<!-- Runs the slow tests too: mvn -B -Pall verify -->
 			<id>all</id>
 			<properties>
-				<tests.excluded>large-model</tests.excluded>
+				<tests.excluded>releases,large-model</tests.excluded>
 			</properties>
 		</profile>
 		<profile>
@@ -390,7 +408,7 @@
 			<!-- Explores larger models of Redlock: mvn -Predlock-model -pl lock-spring-boot-autoconfigure test -Dtest=RedlockModelTests -->
 			<id>redlock-model</id>
 			<properties>
-				<tests.excluded>none</tests.excluded>
+				<tests.excluded>releases</tests.excluded>
 			</properties>
 			<build>
 				<pluginManagement>

@@ -113,10 +113,11 @@
 				<groupId>org.apache.maven.plugins</groupId>
 				<artifactId>maven-compiler-plugin</artifactId>
 				<configuration>
-					<!-- JMH generates code that our rules are not for -->
-					<showWarnings>false</showWarnings>
-					<compilerArgs combine.self="override"/>
-					<annotationProcessorPaths combine.self="override">
+					<compilerArgs combine.children="append">
+						<!-- JMH's API returns raw types -->
+						<arg>-Xlint:-rawtypes</arg>
+					</compilerArgs>
+					<annotationProcessorPaths combine.children="append">
 						<path>
 							<groupId>org.openjdk.jmh</groupId>
 							<artifactId>jmh-generator-annprocess</artifactId>
@@ -124,15 +125,6 @@
 						</path>
 					</annotationProcessorPaths>
 				</configuration>
-				<executions>
-					<execution>
-						<!-- There is nothing to generate from the tests -->
-						<id>default-testCompile</id>
-						<configuration>
-							<proc>none</proc>
-						</configuration>
-					</execution>
-				</executions>
 			</plugin>
 			<plugin>
 				<groupId>org.codehaus.mojo</groupId>
