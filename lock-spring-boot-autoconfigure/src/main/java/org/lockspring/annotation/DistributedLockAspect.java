@@ -41,7 +41,7 @@ public class DistributedLockAspect {
 
 	// A weaver does not resolve imports
 	private static final String LOCKED = "@(org.lockspring.annotation.DistributedLock "
-			+ "|| org.lockspring.annotation.DistributedLock.List)";
+			+ "|| org.lockspring.annotation.DistributedLock.List || org.lockspring.annotation.DistributedLocks)";
 
 	private volatile @Nullable LockInterceptor interceptor;
 

@@ -56,6 +56,12 @@ final class WovenClasses {
 			return CurrentLock.isHeld("r1") && CurrentLock.isHeld("r2");
 		}
 
+		@SuppressWarnings("deprecation")
+		@DistributedLocks({ @DistributedLock("c1"), @DistributedLock("c2") })
+		public boolean inDeprecatedContainer() {
+			return CurrentLock.isHeld("c1") && CurrentLock.isHeld("c2");
+		}
+
 		@DistributedLock("composed")
 		@Retention(RetentionPolicy.RUNTIME)
 		@Target(ElementType.METHOD)
