@@ -4,6 +4,7 @@ import java.time.Duration;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingToken;
+import org.springframework.util.ClassUtils;
 
 /**
  * One acquisition of one lock. The lock belongs to the lease and not to a thread, so any
@@ -81,8 +82,19 @@ public interface LockLease extends AutoCloseable {
 	 * @throws LockUnavailableException if the store did not answer; the lease then ends
 	 * at the same time as before
 	 * @throws IllegalStateException if the lease was closed
+	 * @throws UnsupportedOperationException if a minHold is given to a lease that
+	 * implements only {@link #extend(Duration)}; the library's leases implement both
 	 */
-	void extend(Duration ttl, @Nullable Duration minHold);
+	default void extend(Duration ttl, @Nullable Duration minHold) {
+		// An implementation may have either method. With neither, they would call each
+		// other forever
+		if (minHold != null
+				|| ClassUtils.getMethod(getClass(), "extend", Duration.class).getDeclaringClass() == LockLease.class) {
+			throw new UnsupportedOperationException(
+					getClass().getName() + " must implement extend(Duration, Duration) for this call");
+		}
+		extend(ttl);
+	}
 
 	/**
 	 * Release the lock as {@link #close()}, and report a loss as {@code execute} of a

@@ -90,6 +90,23 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 		}
 	}
 
+	/**
+	 * Create a request with one permit, the default limit for its renewal, and no name.
+	 * @param key the key of the lock
+	 * @param mode the damage that a duplicate run does
+	 * @param ttl how long a crashed holder blocks others
+	 * @param waitTime how long to wait for a busy lock
+	 * @param minHold the minimum time for which the lock is held
+	 * @param autoRenew whether the lease is renewed while the critical section runs
+	 * @param caller the name of the caller for messages and traces
+	 * @deprecated in favor of {@link #of} and the {@code with...} methods
+	 */
+	@Deprecated(since = "0.1.0")
+	public LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nullable Duration waitTime, Duration minHold,
+			boolean autoRenew, String caller) {
+		this(key, mode, ttl, waitTime, minHold, autoRenew, null, 1, caller, "", "");
+	}
+
 	private static void requireRange(String name, @Nullable Duration value, Duration min, Duration max) {
 		if (value != null && (value.compareTo(min) < 0 || value.compareTo(max) > 0)) {
 			throw new IllegalArgumentException("%s %s is not within %s to %s".formatted(name, value, min, max));
@@ -116,7 +133,8 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 * @return the key, which may be blank
 	 * @throws LockKeyException if the value is {@code null}, or if equal values can have
 	 * different texts: that of an array, a set or map without an order, a
-	 * {@link java.util.Date}, or an object without a {@code toString()} of its own
+	 * {@link java.util.Date} (except for a SQL date or time), or an object without a
+	 * {@code toString()} of its own
 	 */
 	public static String keyOf(@Nullable Object value, String subject) {
 		return StableText.of(value, subject);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.UUID;
@@ -34,6 +35,11 @@ final class StableText {
 	 */
 	private static final Pattern IDENTITY = Pattern.compile("(\\[++(?:[BCDFIJSZ]|L" + NAME
 			+ ";)|(?<![\\p{javaJavaIdentifierPart}./])" + NAME + ")@[0-9a-f]++(?![\\w-]|\\.\\w)");
+
+	/**
+	 * Unlike other dates, these stand for a local date or time, and not for an instant.
+	 */
+	private static final Set<String> LOCAL_DATES = Set.of("java.sql.Date", "java.sql.Time");
 
 	private StableText() {
 	}
@@ -66,7 +72,7 @@ final class StableText {
 	 * Return the type whose text is not stable: that of the value, or of a part of it.
 	 */
 	private static @Nullable String findUnstable(@Nullable Object value, String text) {
-		if (value == null || value instanceof String) {
+		if (value == null || value instanceof String || LOCAL_DATES.contains(value.getClass().getName())) {
 			return null;
 		}
 		Class<?> type = value.getClass();

@@ -49,14 +49,15 @@ class StableTextTests {
 
 	static Stream<Object> stable() {
 		return Stream.of("text", "java.lang.Object@1b2c3d", 1L, UUID.randomUUID(), 'c', new BigDecimal("1.0"),
-				LocalDate.now(), Instant.now(), Path.of("a", "b"), URI.create("ftp://joe@cafe/"),
-				new StringBuilder("a"), List.of("a", 1), new ArrayList<>(List.of("joe@cafe.de")),
-				List.of(List.of("a"), Optional.of("b")), new TreeSet<>(Set.of("a", "b")),
-				new TreeMap<>(Map.of("a", "b")), Optional.empty(), new Holder("joe@cafe.de"), new Holder("I@cafe.de"),
-				new Holder(List.of("[I@cafe.de")), new Holder("joe.miller@beef"), new Holder("java.util.List@acme.com"),
-				new Holder("@"), new Holder(null), new Holder(new Holder(7)),
-				new Summary(new int[] { 1 }, Set.of("a", "b"), new Date()), new Generated(new int[] { 1 }, null),
-				new Counting(Set.of("a", "b")));
+				LocalDate.now(), java.sql.Date.valueOf("2026-01-31"), java.sql.Time.valueOf("03:00:00"),
+				new Holder(java.sql.Date.valueOf("2026-01-31")), Instant.now(), Path.of("a", "b"),
+				URI.create("ftp://joe@cafe/"), new StringBuilder("a"), List.of("a", 1),
+				new ArrayList<>(List.of("joe@cafe.de")), List.of(List.of("a"), Optional.of("b")),
+				new TreeSet<>(Set.of("a", "b")), new TreeMap<>(Map.of("a", "b")), Optional.empty(),
+				new Holder("joe@cafe.de"), new Holder("I@cafe.de"), new Holder(List.of("[I@cafe.de")),
+				new Holder("joe.miller@beef"), new Holder("java.util.List@acme.com"), new Holder("@"), new Holder(null),
+				new Holder(new Holder(7)), new Summary(new int[] { 1 }, Set.of("a", "b"), new Date()),
+				new Generated(new int[] { 1 }, null), new Counting(Set.of("a", "b")));
 	}
 
 	@ParameterizedTest

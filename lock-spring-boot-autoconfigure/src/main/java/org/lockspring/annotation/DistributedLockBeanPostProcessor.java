@@ -8,6 +8,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.core.LockOperations;
+import org.lockspring.core.LockSettings;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ProxyFactory;
@@ -15,6 +17,7 @@ import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvis
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.Ordered;
@@ -60,6 +63,18 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		this.mode = mode;
 		setBeforeExistingAdvisors(true);
 		setOrder(DEFAULT_ORDER);
+	}
+
+	/**
+	 * Create a post-processor that creates proxies.
+	 * @param operations not used: the bean factory provides this bean
+	 * @param settings not used: the bean factory provides this bean
+	 * @deprecated in favor of {@link #DistributedLockBeanPostProcessor(AdviceMode)}
+	 */
+	@Deprecated(since = "0.1.0")
+	public DistributedLockBeanPostProcessor(ObjectProvider<LockOperations> operations,
+			ObjectProvider<LockSettings> settings) {
+		this(AdviceMode.PROXY);
 	}
 
 	@Override

@@ -35,6 +35,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.MethodIntrospector;
@@ -78,10 +79,33 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	 * @param beanFactory the beans
 	 * @param postProcessor adds the locks to the beans
 	 */
+	@Autowired
 	public LockDefinitionValidator(ConfigurableListableBeanFactory beanFactory,
 			DistributedLockBeanPostProcessor postProcessor) {
 		this.beanFactory = beanFactory;
 		this.postProcessor = postProcessor;
+	}
+
+	/**
+	 * Create a validator of beans that AspectJ wove.
+	 * @param beanFactory the beans
+	 * @param configurer connects the aspect
+	 * @deprecated in favor of the constructor with a post-processor
+	 */
+	@Deprecated(since = "0.1.0")
+	public LockDefinitionValidator(ConfigurableListableBeanFactory beanFactory,
+			DistributedLockAspectConfigurer configurer) {
+		this(beanFactory, configurer.postProcessor());
+	}
+
+	/**
+	 * Return the methods that lock in a mode. Creates no bean.
+	 * @param mode the mode
+	 * @return names such as {@code OrderService#ship}, sorted
+	 * @throws org.lockspring.InvalidLockDefinitionException if a definition cannot work
+	 */
+	public List<String> methods(LockMode mode) {
+		return requests(mode).stream().map(LockRequest::caller).distinct().sorted().toList();
 	}
 
 	/**

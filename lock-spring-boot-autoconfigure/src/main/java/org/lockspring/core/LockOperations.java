@@ -94,6 +94,28 @@ public interface LockOperations {
 	}
 
 	/**
+	 * Run a callback as {@link #executeAsync(LockRequest, LockCallback)}, unless the lock
+	 * is busy.
+	 * @param request the request for the lock
+	 * @param callback the callback, which must not return {@code null}
+	 * @param <T> the type of the result
+	 * @param <E> the type of the callback's exception
+	 * @return the future; empty if the lock was busy for the whole wait time
+	 * @throws E if the callback throws it, which releases the lock
+	 * @throws LockUnavailableException as {@link #execute}
+	 */
+	default <T extends @Nullable Object, E extends Throwable> Optional<CompletableFuture<T>> tryExecuteAsync(
+			LockRequest request, LockCallback<? extends CompletionStage<T>, E> callback) throws E {
+		TriedCallback<? extends CompletionStage<T>, E> tried = new TriedCallback<>(callback);
+		try {
+			return Optional.of(executeAsync(request, tried));
+		}
+		catch (LockNotAcquiredException ex) {
+			return tried.skipped(ex);
+		}
+	}
+
+	/**
 	 * Acquire a lock that the caller has to close, for example with
 	 * {@code try}-with-resources. Any thread may close it. Until then, the lease is bound
 	 * to the calling thread and fences the transactions of that thread.
@@ -115,8 +137,12 @@ public interface LockOperations {
 	 * @throws LockNotAcquiredException as {@link #acquire}
 	 * @throws LockUnavailableException as {@link #acquire}
 	 * @throws StaleFencingTokenException as {@link #acquire}
+	 * @throws UnsupportedOperationException if an implementation other than
+	 * {@link LockTemplate} does not override this method
 	 */
-	LockLease acquireDetached(LockRequest request);
+	default LockLease acquireDetached(LockRequest request) {
+		throw new UnsupportedOperationException(getClass().getName() + " must implement acquireDetached for this call");
+	}
 
 	/**
 	 * Acquire a lock that the caller has to close, unless the lock is busy.
@@ -135,8 +161,12 @@ public interface LockOperations {
 	 * transaction
 	 * @throws LockKeyException if the key is blank
 	 * @throws LockUnavailableException if the store did not answer
+	 * @throws UnsupportedOperationException if an implementation other than
+	 * {@link LockTemplate} does not override this method
 	 */
-	Optional<LockHolder> findHolder(String key);
+	default Optional<LockHolder> findHolder(String key) {
+		throw new UnsupportedOperationException(getClass().getName() + " must implement findHolder for this call");
+	}
 
 	/**
 	 * Run a callback under several locks. The caller acquires all locks or none, and
@@ -202,6 +232,23 @@ public interface LockOperations {
 	default <T, E extends Throwable> Optional<T> tryExecute(String key, LockCallback<@Nullable T, E> callback)
 			throws E {
 		return tryExecute(LockRequest.of(key), callback);
+	}
+
+	/**
+	 * Run a callback under a lock in EFFICIENCY, and hold the lock until its stage is
+	 * complete.
+	 * @param key the key of the lock
+	 * @param callback the callback, which must not return {@code null}
+	 * @param <T> the type of the result
+	 * @param <E> the type of the callback's exception
+	 * @return a future that completes like the stage, after the lock was released
+	 * @throws E if the callback throws it
+	 * @throws LockKeyException if the key is blank
+	 * @see #executeAsync(LockRequest, LockCallback)
+	 */
+	default <T extends @Nullable Object, E extends Throwable> CompletableFuture<T> executeAsync(String key,
+			LockCallback<? extends CompletionStage<T>, E> callback) throws E {
+		return executeAsync(LockRequest.of(key), callback);
 	}
 
 	/**

@@ -9,7 +9,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 import org.apache.commons.logging.Log;
@@ -108,20 +107,12 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public <T, E extends Throwable> Optional<T> tryExecute(LockRequest request, LockCallback<@Nullable T, E> callback)
 			throws E {
-		AtomicBoolean begun = new AtomicBoolean();
+		TriedCallback<@Nullable T, E> tried = new TriedCallback<>(callback);
 		try {
-			return Optional.ofNullable(execute(request, (lease) -> {
-				begun.set(true);
-				return callback.doWithLock(lease);
-			}));
+			return Optional.ofNullable(execute(request, tried));
 		}
 		catch (LockNotAcquiredException ex) {
-			// The callback may throw it too, for another lock
-			if (begun.get()) {
-				throw ex;
-			}
-			requireBusy(ex);
-			return Optional.empty();
+			return tried.skipped(ex);
 		}
 	}
 
@@ -193,7 +184,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			return Optional.of(acquire(request));
 		}
 		catch (LockNotAcquiredException ex) {
-			requireBusy(ex);
+			TriedCallback.requireBusy(ex);
 			return Optional.empty();
 		}
 	}
@@ -201,13 +192,6 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public Optional<LockHolder> findHolder(String key) {
 		return this.held.find(LockRequest.of(key).key()).map(HeldLocks.HeldLock::holder);
-	}
-
-	/** An interrupt is not an answer to the question whether the lock is busy. */
-	private static void requireBusy(LockNotAcquiredException ex) {
-		if (Thread.currentThread().isInterrupted()) {
-			throw ex;
-		}
 	}
 
 	private LockedSection enter(List<LockRequest> requests) {

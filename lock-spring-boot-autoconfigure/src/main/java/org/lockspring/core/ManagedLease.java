@@ -19,16 +19,20 @@ public interface ManagedLease extends LockLease {
 
 	/**
 	 * Return the request that was granted.
-	 * @return a complete request
+	 * @return a complete request; by default, only the key and the mode
 	 */
-	LockRequest request();
+	default LockRequest request() {
+		return LockRequest.of(key()).withMode(mode());
+	}
 
 	/**
 	 * Return the {@linkplain #fencingToken() fencing token} for a comparison of leases. A
 	 * call of this method does not count as a use of the token, which would protect data.
 	 * @return the token; {@code null} in {@link org.lockspring.LockMode#EFFICIENCY}
 	 */
-	@Nullable FencingToken comparedToken();
+	default @Nullable FencingToken comparedToken() {
+		return fencingToken();
+	}
 
 	/**
 	 * Return who claims the fencing token. Transactions of one claimant share a claim,
@@ -44,8 +48,11 @@ public interface ManagedLease extends LockLease {
 	 * Return the loss of the lease.
 	 * @return a stage that completes as soon as the lease is lost, on a thread that must
 	 * not be blocked; it never completes if the lock is released before
+	 * @throws UnsupportedOperationException if a stub does not override this method
 	 */
-	CompletionStage<LockLostException> loss();
+	default CompletionStage<LockLostException> loss() {
+		throw new UnsupportedOperationException(getClass().getName() + " must implement loss for this call");
+	}
 
 	/**
 	 * Ask the store whether the lock still belongs to this lease.
@@ -67,13 +74,34 @@ public interface ManagedLease extends LockLease {
 	 * because of that.
 	 * @param reason the exception for the caller
 	 */
-	void refuse(RuntimeException reason);
+	default void refuse(RuntimeException reason) {
+		lose(reason);
+	}
 
 	/**
 	 * Note that a transaction of the critical section has committed.
 	 * @param fenced whether the critical section consists of it, and a guard has checked
 	 * the fencing token in it
 	 */
-	void committed(boolean fenced);
+	default void committed(boolean fenced) {
+	}
+
+	/**
+	 * Note that a guard has accepted everything that the critical section has written.
+	 * @deprecated in favor of {@link #committed committed(true)}
+	 */
+	@Deprecated(since = "0.1.0")
+	default void vouch() {
+		committed(true);
+	}
+
+	/**
+	 * Note that the critical section has written something that no guard has checked.
+	 * @deprecated in favor of {@link #committed committed(false)}
+	 */
+	@Deprecated(since = "0.1.0")
+	default void retractVouch() {
+		committed(false);
+	}
 
 }

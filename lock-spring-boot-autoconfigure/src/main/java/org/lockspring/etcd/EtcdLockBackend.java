@@ -41,7 +41,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * @since 0.1.0
  */
-public final class EtcdLockBackend implements LockBackend, AopInfrastructureBean {
+public final class EtcdLockBackend implements LockBackend, AutoCloseable, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(EtcdLockBackend.class);
 
@@ -244,6 +244,13 @@ public final class EtcdLockBackend implements LockBackend, AopInfrastructureBean
 		assumptions.add(Assumption.unchecked("A majority of the etcd members keeps on disk what it has acknowledged")
 			.withEarlyEnd(mode, "Start etcd without --unsafe-no-fsync"));
 		return assumptions;
+	}
+
+	/**
+	 * Do nothing: this backend owns no threads, and the client belongs to its creator.
+	 */
+	@Override
+	public void close() {
 	}
 
 }

@@ -64,6 +64,19 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	private final LockHousekeeping housekeeping;
 
 	/**
+	 * Create a guard with the {@link #DEFAULT_RETENTION}. Does not connect.
+	 * @param dataSource the database, the same object that its transaction manager has
+	 * @param namespace the origin of the tokens
+	 * @param claimTimeout how long a claim may wait for the transactions of older holders
+	 * @deprecated in favor of
+	 * {@link #JdbcFencingGuard(DataSource, String, Duration, Duration)}
+	 */
+	@Deprecated(since = "0.1.0")
+	public JdbcFencingGuard(DataSource dataSource, String namespace, Duration claimTimeout) {
+		this(dataSource, namespace, claimTimeout, DEFAULT_RETENTION);
+	}
+
+	/**
 	 * Create a guard. Does not connect.
 	 * @param dataSource the database, the same object that its transaction manager has
 	 * @param namespace the origin of the tokens, for example the backend's name:

@@ -33,7 +33,7 @@ import org.springframework.util.function.ThrowingFunction;
  *
  * @since 0.1.0
  */
-public final class ZooKeeperLockBackend implements LockBackend, AopInfrastructureBean {
+public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(ZooKeeperLockBackend.class);
 
@@ -227,6 +227,13 @@ public final class ZooKeeperLockBackend implements LockBackend, AopInfrastructur
 			.withRisk("a crashed holder blocks others for longer than its ttl", "lock.zookeeper.session-timeout=5s")
 			.withEvidence(this.reported.isEmpty(),
 					this.reported.isEmpty() ? "" : "it is longer than the ttls " + this.reported);
+	}
+
+	/**
+	 * Do nothing: this backend owns no threads, and the client belongs to its creator.
+	 */
+	@Override
+	public void close() {
 	}
 
 }
