@@ -90,8 +90,10 @@ class EtcdLockConfiguration implements AopInfrastructureBean {
 	@ConditionalOnBean(EtcdConnectionDetails.class)
 	@ConditionalOnMissingBean
 	EtcdLockBackend distributedLockEtcdBackend(@Qualifier("distributedLockEtcdClient") Client client,
-			EtcdConnectionDetails details, LockProperties properties) {
-		return new EtcdLockBackend(client, properties.etcd().timeout(), String.join(",", details.getEndpoints()));
+			@Qualifier("lockEtcdClient") ObjectProvider<Client> ownClient, EtcdConnectionDetails details,
+			LockProperties properties) {
+		return new EtcdLockBackend(ownClient.getIfAvailable(() -> client), properties.etcd().timeout(),
+				String.join(",", details.getEndpoints()));
 	}
 
 	/** Its components implement the methods of the interface. */

@@ -55,9 +55,12 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	LockTableInitializer distributedLockDataSourceScriptDatabaseInitializer(ObjectProvider<DataSource> dataSource,
-			@LockDataSource ObjectProvider<DataSource> lockDataSource, SchemaProperties properties) {
-		return new LockTableInitializer(lockDataSource.getIfAvailable(dataSource::getObject), properties);
+	@ConditionalOnMissingBean
+	LockDataSourceScriptDatabaseInitializer distributedLockDataSourceScriptDatabaseInitializer(
+			ObjectProvider<DataSource> dataSource, @LockDataSource ObjectProvider<DataSource> lockDataSource,
+			SchemaProperties properties) {
+		return new LockDataSourceScriptDatabaseInitializer(lockDataSource.getIfAvailable(dataSource::getObject),
+				properties);
 	}
 
 	@Bean
@@ -76,7 +79,7 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 
 		@Override
 		public String getDefaultSchemaLocation() {
-			return "optional:classpath:org/lockspring/jdbc/schema-lock-@@platform@@.sql";
+			return LockTableInitializer.script("lock");
 		}
 
 	}

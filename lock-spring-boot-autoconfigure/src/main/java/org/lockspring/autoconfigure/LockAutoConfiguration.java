@@ -26,6 +26,7 @@ import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -64,7 +65,8 @@ import reactor.core.publisher.Flux;
 		"org.springframework.cloud.zookeeper.ZookeeperAutoConfiguration" })
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
-		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LockRunConfiguration.class })
+		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LockRunConfiguration.class,
+		DeprecatedPropertiesConfiguration.class, LockBeanAliases.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -133,9 +135,10 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnMissingBean(LockOperations.class)
 	LockTemplate distributedLockTemplate(LockBackends backends, LockSettings settings,
-			ObjectProvider<LeaseParticipant> participants, Environment environment, ApplicationEventPublisher events) {
-		return new LockTemplate(backends, settings, participants.orderedStream().toList(), renewals(environment),
-				events::publishEvent);
+			ObjectProvider<LeaseParticipant> participants, Environment environment, ApplicationEventPublisher events,
+			@Qualifier("lockRenewalExecutor") ObjectProvider<Executor> ownRenewals) {
+		return new LockTemplate(backends, settings, participants.orderedStream().toList(),
+				ownRenewals.getIfAvailable(() -> renewals(environment)), events::publishEvent);
 	}
 
 	/**
@@ -176,6 +179,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(Flux.class)
 	@ConditionalOnMissingBean(value = LockOperations.class, ignored = LockTemplate.class)
+	@Conditional(OnReactiveTemplateNotExcluded.class)
 	static class Reactive implements AopInfrastructureBean {
 
 		@Bean

@@ -117,9 +117,11 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		}
 
 		@Bean
-		LockTableInitializer distributedLockFenceDataSourceScriptDatabaseInitializer(LockProperties properties,
-				SchemaProperties schemaProperties, BeanFactory beanFactory) {
-			return new LockTableInitializer(properties.fencing().jdbc().resolve(beanFactory), schemaProperties);
+		@ConditionalOnMissingBean
+		LockFenceDataSourceScriptDatabaseInitializer distributedLockFenceDataSourceScriptDatabaseInitializer(
+				LockProperties properties, SchemaProperties schemaProperties, BeanFactory beanFactory) {
+			return new LockFenceDataSourceScriptDatabaseInitializer(properties.fencing().jdbc().resolve(beanFactory),
+					schemaProperties);
 		}
 
 		@Bean
@@ -156,7 +158,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 			@Override
 			public String getDefaultSchemaLocation() {
-				return "optional:classpath:org/lockspring/jdbc/schema-fence-@@platform@@.sql";
+				return LockTableInitializer.script("fence");
 			}
 
 		}

@@ -15,6 +15,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -62,6 +64,28 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 		@DefaultValue Etcd etcd, @DefaultValue ZooKeeper zookeeper,
 		@DefaultValue ShedLock shedlock) implements AopInfrastructureBean {
 
+	/** Create the properties. */
+	@ConstructorBinding
+	public LockProperties {
+	}
+
+	/**
+	 * Create the properties, with defaults for all other components.
+	 * @deprecated in favor of the canonical constructor
+	 */
+	@Deprecated(since = "0.1.0")
+	public LockProperties(@Nullable String namespace, Duration ttl, Duration waitTime, OnLoss onLoss, Renewal renewal,
+			HandOver handOver, Efficiency efficiency, Correctness correctness, Redis redis) {
+		this(true, namespace, null, ttl, waitTime, onLoss, renewal, handOver, efficiency, correctness,
+				defaults(Assumptions.class), defaults(Annotation.class), defaults(Fencing.class), defaults(Once.class),
+				redis, defaults(Redlock.class), defaults(Jdbc.class), defaults(Etcd.class), defaults(ZooKeeper.class),
+				defaults(ShedLock.class));
+	}
+
+	private static <T> T defaults(Class<T> type) {
+		return new Binder().bindOrCreate("lock", type);
+	}
+
 	/**
 	 * Settings of the renewal.
 	 *
@@ -107,6 +131,20 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 */
 	public record Correctness(@Nullable LockBackendType backend,
 			@DefaultValue("warn") UnmetAssumptions unmetAssumptions) {
+
+		/** Create the properties. */
+		@ConstructorBinding
+		public Correctness {
+		}
+
+		/**
+		 * Create the properties, with a warning for unmet assumptions.
+		 * @deprecated in favor of the canonical constructor
+		 */
+		@Deprecated(since = "0.1.0")
+		public Correctness(@Nullable LockBackendType backend) {
+			this(backend, UnmetAssumptions.WARN);
+		}
 
 	}
 

@@ -57,7 +57,7 @@ class LockRunConfiguration implements AopInfrastructureBean {
 
 		@Override
 		public String getDefaultSchemaLocation() {
-			return "optional:classpath:org/lockspring/jdbc/schema-run-@@platform@@.sql";
+			return LockTableInitializer.script("run");
 		}
 
 	}

@@ -5,7 +5,6 @@ import java.util.List;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
-import org.lockspring.LockRequest;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.LockBackend;
@@ -59,12 +58,7 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 			List<LockMode> modes = (available.transactions() != null) ? List.of(LockMode.EFFICIENCY)
 					: List.of(LockMode.values());
 			for (LockMode mode : modes) {
-				List<String> methods = this.definitions.requests(mode)
-					.stream()
-					.map(LockRequest::caller)
-					.distinct()
-					.sorted()
-					.toList();
+				List<String> methods = this.definitions.methods(mode);
 				if (!methods.isEmpty()) {
 					action.check(mode, available.require(mode), methods);
 				}

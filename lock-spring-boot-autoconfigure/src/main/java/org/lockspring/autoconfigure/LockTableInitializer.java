@@ -29,6 +29,14 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 		super(dataSource, settings(dataSource, properties));
 	}
 
+	/**
+	 * Return the default location of a script: {@code lock}, {@code fence} or
+	 * {@code run}.
+	 */
+	static String script(String table) {
+		return "optional:classpath:org/lockspring/jdbc/schema-" + table + "-@@platform@@.sql";
+	}
+
 	private static DatabaseInitializationSettings settings(DataSource dataSource,
 			DatabaseInitializationProperties properties) {
 		DatabaseInitializationSettings settings = new DatabaseInitializationSettings();

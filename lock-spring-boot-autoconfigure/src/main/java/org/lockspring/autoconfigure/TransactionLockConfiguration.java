@@ -5,7 +5,6 @@ import java.util.List;
 import javax.sql.DataSource;
 
 import org.lockspring.LockMode;
-import org.lockspring.LockRequest;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.Assumption;
@@ -85,11 +84,7 @@ class TransactionLockConfiguration implements AopInfrastructureBean {
 				available.checkReturning(LockMode.CORRECTNESS,
 						(method, type) -> this.locks.validate(new TransactionLocks.Call(method, type)));
 				available.requests(LockMode.CORRECTNESS).forEach(this.locks::validate);
-				List<String> methods = available.requests(LockMode.CORRECTNESS)
-					.stream()
-					.map(LockRequest::caller)
-					.distinct()
-					.toList();
+				List<String> methods = available.methods(LockMode.CORRECTNESS);
 				if (!methods.isEmpty()) {
 					LockTableInitializer.requireTable("lock_entry", methods, this.locks::requireTable,
 							"set lock.fencing.jdbc.data-source to the name of its DataSource bean");
