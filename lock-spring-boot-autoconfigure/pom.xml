@@ -378,4 +378,95 @@
 			</plugin>
 		</plugins>
 	</build>
+
+	<profiles>
+		<profile>
+			<!-- Compares the library with the releases that .ci/build-releases builds, and runs all tests -->
+			<id>compatibility</id>
+			<properties>
+				<tests.excluded>large-model</tests.excluded>
+			</properties>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>com.github.siom79.japicmp</groupId>
+						<artifactId>japicmp-maven-plugin</artifactId>
+						<version>${japicmp.version}</version>
+						<configuration>
+							<parameter>
+								<onlyModified>true</onlyModified>
+								<breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+								<breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+								<overrideCompatibilityChangeParameters>
+									<overrideCompatibilityChangeParameter>
+										<!-- Every existing implementation overrides such a method -->
+										<compatibilityChange>METHOD_ABSTRACT_NOW_DEFAULT</compatibilityChange>
+										<binaryCompatible>true</binaryCompatible>
+										<sourceCompatible>true</sourceCompatible>
+										<semanticVersionLevel>MINOR</semanticVersionLevel>
+									</overrideCompatibilityChangeParameter>
+								</overrideCompatibilityChangeParameters>
+							</parameter>
+						</configuration>
+						<executions>
+							<execution>
+								<id>b94f3d8</id>
+								<goals>
+									<goal>cmp</goal>
+								</goals>
+								<configuration>
+									<oldVersion>
+										<file>
+											<path>${project.basedir}/../target/releases/b94f3d8.jar</path>
+										</file>
+									</oldVersion>
+								</configuration>
+							</execution>
+							<execution>
+								<id>56ccef5</id>
+								<goals>
+									<goal>cmp</goal>
+								</goals>
+								<configuration>
+									<oldVersion>
+										<file>
+											<path>${project.basedir}/../target/releases/56ccef5.jar</path>
+										</file>
+									</oldVersion>
+									<parameter>
+										<!-- The store SPI, for which b94f3d8 stands -->
+										<excludes>
+											<exclude>org.lockspring.Acquisition*</exclude>
+											<exclude>org.lockspring.AllOrNothing*</exclude>
+											<exclude>org.lockspring.Assumption*</exclude>
+											<exclude>org.lockspring.BackendLease*</exclude>
+											<exclude>org.lockspring.BatchRenewal*</exclude>
+											<exclude>org.lockspring.HandingOver*</exclude>
+											<exclude>org.lockspring.LockAttempt*</exclude>
+											<exclude>org.lockspring.LockBackend*</exclude>
+											<exclude>org.lockspring.ReleaseSignals*</exclude>
+											<exclude>org.lockspring.RequestCheck*</exclude>
+											<exclude>org.lockspring.*.*Backend</exclude>
+											<exclude>org.lockspring.core.LockBackends</exclude>
+											<exclude>org.lockspring.core.LockTemplate#LockTemplate(org.lockspring.LockBackend,org.lockspring.core.LockSettings)</exclude>
+											<exclude>org.lockspring.redis.SignalConnection*</exclude>
+											<!-- Additions that japicmp mistakes for breaks: a class, and attributes with defaults -->
+											<exclude>org.lockspring.leader.LeaderElection</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#once()</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#permits()</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#repeatFailed()</exclude>
+										</excludes>
+										<!-- Internal classes implement the excluded types -->
+										<ignoreMissingClassesByRegularExpressions>
+											<pattern>org[.]lockspring[.].*</pattern>
+										</ignoreMissingClassesByRegularExpressions>
+									</parameter>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
+	</profiles>
 </project>

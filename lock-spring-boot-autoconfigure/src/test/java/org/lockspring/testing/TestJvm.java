@@ -61,6 +61,17 @@ public final class TestJvm implements AutoCloseable {
 	}
 
 	/**
+	 * Start a program with another class path.
+	 * @param classPath the whole class path
+	 * @param program has a {@code main} method
+	 * @param arguments what it gets
+	 * @return a JVM that has just been started
+	 */
+	public static TestJvm start(String classPath, Class<?> program, List<String> arguments) {
+		return new TestJvm(null, List.of("-XX:+UseSerialGC"), classPath, program, arguments);
+	}
+
+	/**
 	 * Start a program with options, and with a clock of its own if it shall have one.
 	 * @param clock its wall clock; {@code null} for the machine's
 	 * @param options options of the JVM, for example {@code -Xmx64m}

@@ -1,0 +1,76 @@
+package org.lockspring.upgrade;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+import org.lockspring.LockMode;
+import org.lockspring.testing.TestJvm;
+import org.springframework.http.client.SimpleClientHttpRequestFactory;
+import org.springframework.util.function.SingletonSupplier;
+import org.springframework.web.client.RestClient;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** An instance of {@link LedgerProgram} in a JVM of its own. */
+final class Ledger implements AutoCloseable {
+
+	private static final Pattern PORT = Pattern.compile("PORT (\\d+) READY");
+
+	private final TestJvm jvm;
+
+	private final Supplier<RestClient> client = SingletonSupplier.of(this::connect);
+
+	/** Start an instance. Its first request waits until it is ready. */
+	Ledger(Release compiledAgainst, Path library, List<String> properties) {
+		List<String> all = new ArrayList<>(properties);
+		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
+				"management.health.redis.enabled=false"));
+		if (compiledAgainst != Release.FIRST) {
+			all.add("spring.main.sources=" + OnceJobs.class.getName());
+		}
+		this.jvm = compiledAgainst.start(library, LedgerProgram.class, all.stream().map("--"::concat).toList());
+	}
+
+	private RestClient connect() {
+		this.jvm.awaitOutput(" READY");
+		String port = PORT.matcher(this.jvm.output()).results().findFirst().orElseThrow().group(1);
+		SimpleClientHttpRequestFactory requests = new SimpleClientHttpRequestFactory();
+		requests.setReadTimeout(Duration.ofMinutes(3));
+		return RestClient.builder().requestFactory(requests).baseUrl("http://127.0.0.1:" + port).build();
+	}
+
+	String get(String path, Object... variables) {
+		return this.client.get().get().uri(path, variables).retrieve().body(String.class);
+	}
+
+	/** Acquire a lock and return its token, which is 0 in EFFICIENCY. */
+	long hold(String key, LockMode mode) {
+		return Long.parseLong(hold(key, mode, 120).replaceAll("^null$", "0"));
+	}
+
+	private String hold(String key, LockMode mode, int seconds) {
+		return get("/hold?key={k}&mode={m}&seconds={s}", key, mode, seconds);
+	}
+
+	void assertBusy(String key, LockMode mode) {
+		assertThat(hold(key, mode, 0)).as("%s in %s", key, mode).contains("LockNotAcquiredException");
+	}
+
+	void release(String key) {
+		assertThat(get("/release?key={k}", key)).isEqualTo("released");
+	}
+
+	long transfer() {
+		return Long.parseLong(get("/transfer"));
+	}
+
+	@Override
+	public void close() {
+		this.jvm.close();
+	}
+
+}

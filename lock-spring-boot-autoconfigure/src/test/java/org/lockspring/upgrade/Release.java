@@ -1,0 +1,103 @@
+package org.lockspring.upgrade;
+
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import javax.tools.ToolProvider;
+
+import org.lockspring.LockRequest;
+import org.lockspring.testing.TestJvm;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.function.ThrowingFunction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+
+/**
+ * A commit that counts as released, and the programs that are compiled against its jar.
+ */
+enum Release {
+
+	FIRST("56ccef5", LedgerProgram.class, FirstReleaseApiTests.class),
+
+	SECOND("b94f3d8", LedgerProgram.class, OnceJobs.class);
+
+	/** The classes of the library under test. */
+	static final Path CURRENT = Path
+		.of(URI.create(LockRequest.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+
+	private static final Map<Release, Path> compiled = new ConcurrentHashMap<>();
+
+	private final String commit;
+
+	@SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+	private final List<Class<?>> programs;
+
+	Release(String commit, Class<?>... programs) {
+		this.commit = commit;
+		this.programs = List.of(programs);
+	}
+
+	Path jar() {
+		Path jar = Path.of("../target/releases", this.commit + ".jar").toAbsolutePath();
+		assertThat(jar).as("the jar that .ci/build-releases builds").exists();
+		return jar;
+	}
+
+	/**
+	 * Start a JVM whose programs are compiled against this release.
+	 * @param library {@link #jar()} or {@link #CURRENT}
+	 */
+	TestJvm start(Path library, Class<?> program, List<String> arguments) {
+		Path classes = compiled.computeIfAbsent(this, ThrowingFunction.of(Release::compile));
+		return TestJvm.start(classes + File.pathSeparator + classPath(library), program, arguments);
+	}
+
+	private Path compile() throws IOException {
+		Path classes = Files.createTempDirectory(CURRENT.getParent(), "programs-" + this.commit);
+		List<String> arguments = new ArrayList<>(
+				List.of("-proc:none", "-parameters", "-cp", classPath(jar()), "-d", classes.toString()));
+		this.programs
+			.forEach((program) -> arguments.add("src/test/java/" + program.getName().replace('.', '/') + ".java"));
+		ByteArrayOutputStream errors = new ByteArrayOutputStream();
+		int status = ToolProvider.getSystemJavaCompiler().run(null, null, errors, arguments.toArray(String[]::new));
+		assertThat(status).as("%s", errors).isZero();
+		return classes;
+	}
+
+	private static String classPath(Path library) {
+		List<Path> entries = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+			.map(Path::of)
+			.toList();
+		assertThat(entries).contains(CURRENT);
+		return entries.stream()
+			.map((entry) -> (entry.equals(CURRENT) ? library : entry).toString())
+			.collect(Collectors.joining(File.pathSeparator));
+	}
+
+	/** Return a file of a jar, or of a folder with classes. */
+	static String read(Path library, String file) throws IOException {
+		try (URLClassLoader loader = new URLClassLoader(new URL[] { library.toUri().toURL() }, null)) {
+			return new ClassPathResource(file, loader).getContentAsString(StandardCharsets.UTF_8);
+		}
+	}
+
+	@Override
+	public String toString() {
+		return this.commit;
+	}
+
+}

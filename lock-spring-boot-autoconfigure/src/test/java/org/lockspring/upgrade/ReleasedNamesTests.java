@@ -1,0 +1,140 @@
+package org.lockspring.upgrade;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.LockMode;
+import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.UsesServer;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+/**
+ * The names that applications and dashboards use, and that no compiler checks. The
+ * released jars provide the expected values, so there is no list to edit.
+ */
+@Tag("slow")
+@Tag("releases")
+class ReleasedNamesTests {
+
+	@ParameterizedTest
+	@EnumSource
+	void propertiesKeepTheirNamesAndDefaults(Release release) throws IOException {
+		assertThat(defaults(release.jar())).containsEntry("lock.ttl", "30s");
+		assertThat(defaults(Release.CURRENT)).containsAllEntriesOf(defaults(release.jar()));
+	}
+
+	private static Map<String, String> defaults(Path library) throws IOException {
+		return JsonMapper.shared()
+			.readTree(Release.read(library, "META-INF/spring-configuration-metadata.json"))
+			.get("properties")
+			.valueStream()
+			.collect(Collectors.toMap((property) -> property.get("name").asString(),
+					(property) -> property.path("defaultValue").asString("")));
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void autoConfigurationsCanStillBeExcluded(Release release) throws IOException {
+		String imports = "META-INF/spring/" + AutoConfiguration.class.getName() + ".imports";
+		assertThat(Release.read(Release.CURRENT, imports).lines())
+			.containsAll(Release.read(release.jar(), imports).lines().toList());
+	}
+
+	/**
+	 * Covers the beans of every condition. {@link RollingUpgradeTests} checks the
+	 * aliases.
+	 */
+	@Test
+	void beansKeepTheirNames() throws IOException {
+		Set<String> released = beanNames(Release.SECOND.jar());
+		assertThat(released).contains("distributedLockTemplate", "connectionFactoryTransactionManager");
+		assertThat(beanNames(Release.CURRENT)).containsAll(released);
+	}
+
+	private static Set<String> beanNames(Path library) throws IOException {
+		return new ClassFileImporter().withImportOption((location) -> location.contains("/lockspring/autoconfigure/"))
+			.importUrl(library.toUri().toURL())
+			.stream()
+			.flatMap((type) -> type.getMethods().stream())
+			.filter((method) -> method.isAnnotatedWith(Bean.class))
+			.flatMap((method) -> {
+				Bean bean = method.getAnnotationOfType(Bean.class);
+				String[] names = (bean.name().length > 0) ? bean.name() : bean.value();
+				return (names.length > 0) ? Stream.of(names) : Stream.of(method.getName());
+			})
+			.collect(Collectors.toSet());
+	}
+
+	@Test
+	@UsesServer({ "redis", "postgresql" })
+	void metersAndEndpointsKeepTheirFields() throws IOException {
+		Set<String> released = observe(Release.SECOND.jar());
+		assertThat(String.join("\n", released)).contains("lock.acquire ", "lock.hold ", "lock.renew ", "handover",
+				"unused.token", "locks.runs[].", "heldBy.instance", "longestWait", "unmetAssumptions",
+				"assumptions[].remedy");
+		assertThat(observe(Release.CURRENT)).containsAll(released);
+	}
+
+	/** Hold, renew, await and hand over a lock, and return what an operator sees. */
+	private static Set<String> observe(Path library) throws IOException {
+		Set<String> seen = new TreeSet<>();
+		try (RedisServer redis = RedisServer.start("appendonly no");
+				Ledger ledger = new Ledger(Release.SECOND, library,
+						LedgerDatabase.postgres()
+							.install(Release.SECOND, "spring.data.redis.port=" + redis.port(),
+									"lock.hand-over.max-time=1h", "lock.fencing.claim-on-acquire=false",
+									"management.endpoints.web.exposure.include=health,locks",
+									"management.endpoint.health.show-details=always"))) {
+			assertThat(ledger.get("/once/duration?id=1")).isEqualTo("done");
+			assertThat(ledger.get("/ignore-token")).isEqualTo("ignored");
+			ledger.hold("k", LockMode.CORRECTNESS);
+			assertThat(ledger.get("/keep")).isEqualTo("kept");
+			await().untilAsserted(() -> assertThat(ledger.get("/meters")).contains("lock.renew TIMER"));
+			ledger.assertBusy("k", LockMode.CORRECTNESS);
+			CompletableFuture<Long> waiter = CompletableFuture
+				.supplyAsync(() -> ledger.hold("k", LockMode.CORRECTNESS));
+			await().untilAsserted(
+					() -> assertThat(ledger.get("/actuator/health/lock")).contains("longestWait", "unmetAssumptions"));
+			for (String path : List.of("health/lock", "locks", "locks/k", "locks/assumptions")) {
+				addFields(seen, path, JsonMapper.shared().readTree(ledger.get("/actuator/" + path)));
+			}
+			ledger.release("k");
+			waiter.join();
+			ledger.release("k");
+			ledger.get("/meters").lines().forEach(seen::add);
+		}
+		return seen;
+	}
+
+	private static void addFields(Set<String> fields, String path, JsonNode node) {
+		fields.add(path);
+		if (node.isArray()) {
+			node.forEach((element) -> addFields(fields, path + "[]", element));
+		}
+		else if (node.isObject()) {
+			node.forEachEntry((name, value) -> addFields(fields, path + "." + name, value));
+		}
+		else if (!node.isNull()) {
+			fields.add(path + " " + node.getNodeType());
+		}
+	}
+
+}

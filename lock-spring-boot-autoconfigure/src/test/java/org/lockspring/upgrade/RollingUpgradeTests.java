@@ -1,0 +1,177 @@
+package org.lockspring.upgrade;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.Version;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.LockMode;
+import org.lockspring.testing.EtcdServer;
+import org.lockspring.testing.FreePorts;
+import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.RedisServers;
+import org.lockspring.testing.TestServers;
+import org.lockspring.testing.UsesServer;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * One application in two JVMs, with a released jar and with the current library, on the
+ * tables and rows of the release.
+ */
+@Tag("slow")
+@Tag("releases")
+@UsesServer("postgresql")
+class RollingUpgradeTests {
+
+	private static final int TRANSFERS = 10;
+
+	/** The names of the first release that are gone: see docs/upgrading.md. */
+	private static final List<String> WITHDRAWN_BEANS = List.of("lockRegistry", "lockRenewalExecutor", "lockStartCheck",
+			"lockAssumptionReport", "lockTableCheck", "fenceTableCheck", "transactionFenceRegistrar");
+
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer("redis")
+	void redis(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.postgres(), "redis", "spring.data.redis.port=" + RedisServer.shared().port());
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer("redis")
+	void redlock(Release release) throws IOException {
+		try (RedisServers servers = RedisServers.start(3)) {
+			upgrade(release, LedgerDatabase.postgres(), "redlock",
+					"lock.redlock.nodes=" + String.join(",", servers.uris()), "lock.redlock.bootstrap=true",
+					"lock.redlock.quarantine=1h", "lock.redlock.node-timeout=30s");
+		}
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer("etcd")
+	void etcd(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.postgres(), "etcd", "lock.etcd.endpoints=" + EtcdServer.shared().endpoint(),
+				"lock.etcd.timeout=30s");
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer("zookeeper")
+	void zooKeeper(Release release) throws Exception {
+		TestServers.started("zookeeper", Version.getVersion() + " (in this JVM)");
+		try (TestingServer server = new TestingServer(FreePorts.next())) {
+			upgrade(release, LedgerDatabase.postgres(), "zookeeper",
+					"lock.zookeeper.connect-string=" + server.getConnectString(), "lock.zookeeper.session-timeout=60s",
+					"lock.zookeeper.timeout=30s");
+		}
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void jdbcOnPostgres(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.postgres(), "jdbc");
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer("mariadb")
+	void jdbcOnMariaDb(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.mariaDb(), "jdbc");
+	}
+
+	@Test
+	void transactionOnPostgres() throws IOException {
+		upgrade(Release.SECOND, LedgerDatabase.postgres(), "transaction");
+	}
+
+	@Test
+	@UsesServer("mariadb")
+	void transactionOnMariaDb() throws IOException {
+		upgrade(Release.SECOND, LedgerDatabase.mariaDb(), "transaction");
+	}
+
+	private static void upgrade(Release release, LedgerDatabase database, String backend, String... store)
+			throws IOException {
+		boolean fenced = !backend.equals("transaction");
+		List<String> properties = new ArrayList<>(database.install(release, store));
+		properties.addAll(List.of("lock.correctness.backend=" + backend,
+				"lock.efficiency.backend=" + (fenced ? backend : "jdbc"), "lock.jdbc.timeout=30s"));
+		try (Ledger old = new Ledger(release, release.jar(), properties)) {
+			long storedToken = old.transfer();
+			try (Ledger current = new Ledger(release, Release.CURRENT, properties)) {
+				assertThat(current.transfer()).isGreaterThan(storedToken);
+				assertExclusion(release, old, current);
+				assertNoLostUpdate(database, old, current);
+				if (fenced) {
+					assertStaleTokenIsRefused(old, current);
+					assertStaleTokenIsRefused(current, old);
+				}
+				if (release != Release.FIRST) {
+					assertDoneOnce(old, current, "first");
+					assertDoneOnce(current, old, "second");
+				}
+				assertThat(current.get("/actuator/health")).contains("\"UP\"");
+				assertThat(current.get("/beans").lines())
+					.containsAll(old.get("/beans").lines().filter((name) -> !WITHDRAWN_BEANS.contains(name)).toList());
+			}
+		}
+	}
+
+	private static void assertExclusion(Release release, Ledger old, Ledger current) {
+		// The first release has other names for keys that need a hash
+		String longKey = "x".repeat((release == Release.FIRST) ? 150 : 300);
+		for (String key : List.of("job", "Zoë/{50%}: a\n\uD83D\uDD12", longKey)) {
+			for (LockMode mode : LockMode.values()) {
+				List<Long> tokens = List.of(exclude(old, current, key, mode), exclude(current, old, key, mode),
+						exclude(old, current, key, mode));
+				if (mode == LockMode.CORRECTNESS) {
+					assertThat(tokens).isSorted().doesNotHaveDuplicates();
+				}
+			}
+		}
+	}
+
+	private static long exclude(Ledger holder, Ledger other, String key, LockMode mode) {
+		long token = holder.hold(key, mode);
+		other.assertBusy(key, mode);
+		holder.release(key);
+		return token;
+	}
+
+	private static void assertNoLostUpdate(LedgerDatabase database, Ledger old, Ledger current) {
+		int expected = database.balances().get(1) + 2 * TRANSFERS;
+		Stream.of(old, current)
+			.map((ledger) -> CompletableFuture.runAsync(
+					() -> IntStream.range(0, TRANSFERS).forEach((i) -> ledger.transfer()),
+					new SimpleAsyncTaskExecutor()))
+			.toList()
+			.forEach(CompletableFuture::join);
+		assertThat(database.balances()).containsExactly(-expected, expected);
+	}
+
+	private static void assertStaleTokenIsRefused(Ledger stalled, Ledger next) {
+		long token = stalled.transfer();
+		assertThat(stalled.get("/claim?key=alice&token={t}", token)).isEqualTo("claimed");
+		next.transfer();
+		assertThat(stalled.get("/claim?key=alice&token={t}", token)).contains("StaleFencingTokenException");
+	}
+
+	private static void assertDoneOnce(Ledger first, Ledger second, String id) {
+		for (String period : List.of("forever", "duration", "cron")) {
+			assertThat(first.get("/once/{p}?id={i}", period, id)).isEqualTo("done");
+			assertThat(second.get("/once/{p}?id={i}", period, id)).contains("WorkAlreadyDoneException");
+		}
+	}
+
+}
