@@ -2,11 +2,9 @@ package org.lockspring.autoconfigure;
 
 import javax.sql.DataSource;
 
-import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 
-@Tag("slow")
 @UsesServer("postgresql")
 class PostgresTransactionLocksTests extends TransactionLocksContract {
 
