@@ -46,10 +46,7 @@ public abstract class LockBackendContract extends LockBackendSteps {
 		assumeSupported(mode);
 		SharedCounter counter = new SharedCounter();
 		LockBackend backend = backend();
-		LockRequest request = LockRequest.of(this.id)
-			.withMode(mode)
-			.withTtl(Duration.ofMinutes(1))
-			.withWaitTime(Duration.ofMinutes(2));
+		LockRequest request = LockRequest.of(this.id).withMode(mode).withTtl(LONG).withWaitTime(Duration.ofMinutes(2));
 		counter.raise(() -> new LockTemplate(backend, new LockSettings("contract")), request, threads(), rounds());
 		assertThat(counter.overlaps()).as("threads inside at once").isZero();
 		assertThat(counter.value()).isEqualTo(threads() * rounds());

@@ -11,6 +11,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.LongTtl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -21,7 +22,7 @@ import static org.awaitility.Awaitility.await;
  */
 abstract class LockBackendSteps {
 
-	static final Duration LONG = Duration.ofMinutes(10);
+	static final Duration LONG = LongTtl.VALUE;
 
 	final String id = UUID.randomUUID().toString();
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +26,7 @@ public final class TokenCounter {
 	public void raise(List<LockTemplate> processes, int rounds, Duration waitTime) {
 		LockRequest request = LockRequest.of("k")
 			.withMode(LockMode.CORRECTNESS)
-			.withTtl(Duration.ofSeconds(20))
+			.withTtl(LongTtl.VALUE)
 			.withWaitTime(waitTime);
 		List<CompletableFuture<Void>> done = new ArrayList<>();
 		for (LockTemplate process : processes) {

@@ -19,6 +19,7 @@ import org.lockspring.leader.LeaderElection;
 import org.lockspring.leader.LeadershipGrantedEvent;
 import org.lockspring.leader.LeadershipRevokedEvent;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import reactor.core.publisher.Mono;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -43,6 +44,7 @@ class LeaderOnlyTests {
 		ApplicationContextRunner runner = new ApplicationContextRunner()
 			.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class, LockAutoConfiguration.class,
 					LockAnnotationAutoConfiguration.class))
+			.withPropertyValues(LongTtl.PROPERTY)
 			.withBean(MemoryLockBackend.class, () -> this.store);
 		return runner.withUserConfiguration(beans);
 	}

@@ -42,6 +42,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import reactor.adapter.JdkFlowAdapter;
@@ -83,7 +84,7 @@ class DeferredResultTests {
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class, TaskExecutionAutoConfiguration.class,
 				LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class))
-		.withPropertyValues("spring.data.redis.port=" + redis.port(), "lock.namespace=app");
+		.withPropertyValues("spring.data.redis.port=" + redis.port(), "lock.namespace=app", LongTtl.PROPERTY);
 
 	/** What bodies show; the beans themselves are behind proxies. */
 	private static Probe probe = new Probe();

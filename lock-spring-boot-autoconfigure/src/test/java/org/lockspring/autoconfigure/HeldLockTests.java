@@ -15,8 +15,8 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import org.slf4j.LoggerFactory;
@@ -87,10 +87,11 @@ class HeldLockTests {
 					return System.nanoTime() - start > Duration.ofSeconds(8).toNanos();
 				});
 			assertThat(this.two.locks().tryAcquire("k")).isEmpty();
+			// From here on, only the release frees the lock
+			lease.extend(LongTtl.VALUE);
 			return null;
 		});
-		// Released, and not expired
-		await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofSeconds(3)).until(() -> !isLocked());
+		await().until(() -> !isLocked());
 		assertThat(this.one.losses()).isEmpty();
 	}
 

@@ -5,6 +5,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 import org.lockspring.core.LockLostEvent;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 
 import org.springframework.boot.Banner;
 import org.springframework.boot.WebApplicationType;
@@ -38,7 +39,7 @@ final class Instance implements AutoCloseable {
 		return new Instance(new SpringApplicationBuilder(Application.class, bean).web(WebApplicationType.NONE)
 			.bannerMode(Banner.Mode.OFF)
 			.logStartupInfo(false)
-			.properties("spring.application.name=app", "spring.data.redis.port=" + port)
+			.properties("spring.application.name=app", "spring.data.redis.port=" + port, LongTtl.PROPERTY)
 			.properties(properties)
 			.run());
 	}

@@ -25,6 +25,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.actuate.LockHealthIndicator;
 import org.lockspring.actuate.LocksEndpoint;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -77,7 +78,7 @@ class LockActuatorTests {
 	private static ConfigurableApplicationContext run(String... properties) {
 		return new SpringApplicationBuilder(Application.class).properties(properties)
 			.properties("server.port=0", "spring.data.redis.port=" + redis.port(), "spring.data.redis.timeout=20s",
-					"lock.namespace=app", "management.endpoints.web.exposure.include=health,locks")
+					"lock.namespace=app", LongTtl.PROPERTY, "management.endpoints.web.exposure.include=health,locks")
 			.run();
 	}
 

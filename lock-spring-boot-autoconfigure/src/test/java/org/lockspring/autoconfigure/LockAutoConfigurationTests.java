@@ -15,6 +15,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -64,7 +65,7 @@ class LockAutoConfigurationTests {
 				assertThat(RedisServer.shared().command("EXISTS", "billing:{daily}")).isEqualTo(1L);
 				return null;
 			});
-			template.execute("daily", (lease) -> {
+			template.execute(LockRequest.of("daily").withTtl(LongTtl.VALUE), (lease) -> {
 				assertThat(lease.fencingToken()).isNull();
 				return null;
 			});

@@ -56,9 +56,6 @@ class LockedMethodTests {
 
 	private static final RedisServer redis = RedisServer.shared();
 
-	/** Locks that end sooner were released, and have not expired. */
-	private static final Duration SHORTER_THAN_ANY_TTL = Duration.ofSeconds(4);
-
 	private Instance one;
 
 	private Instance two;
@@ -89,7 +86,6 @@ class LockedMethodTests {
 
 	private static void awaitReleased(String... keys) {
 		await().pollInterval(Duration.ofMillis(10))
-			.atMost(SHORTER_THAN_ANY_TTL)
 			.until(() -> List.of(keys).stream().noneMatch(LockedMethodTests::isLocked));
 	}
 
@@ -227,7 +223,7 @@ class LockedMethodTests {
 			return this.bodies;
 		}
 
-		@DistributedLock(key = "self:#{#id}", ttl = "10s")
+		@DistributedLock("self:#{#id}")
 		public void asserting(String id) {
 			CurrentLock.lease("self:" + id);
 			this.bodies++;
@@ -296,13 +292,13 @@ class LockedMethodTests {
 		private final List<FencingToken> tokens = new ArrayList<>();
 
 		@Retryable(maxRetries = 2, delay = 200)
-		@DistributedLock(key = "job", ttl = "5s", mode = LockMode.CORRECTNESS)
+		@DistributedLock(key = "job", mode = LockMode.CORRECTNESS)
 		public List<FencingToken> run() {
 			return failTwice();
 		}
 
 		@org.springframework.retry.annotation.Retryable(maxAttempts = 3, backoff = @Backoff(200))
-		@DistributedLock(key = "job", ttl = "5s", mode = LockMode.CORRECTNESS)
+		@DistributedLock(key = "job", mode = LockMode.CORRECTNESS)
 		public List<FencingToken> runWithSpringRetry() {
 			return failTwice();
 		}

@@ -5,7 +5,9 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.TestServers;
 import org.lockspring.testing.UsesServer;
 import org.testcontainers.containers.GenericContainer;
@@ -73,7 +75,8 @@ class RedisContainerTests {
 
 	@Test
 	void aLockIsAnEntryInTheContainer() {
-		Set<String> during = this.locks.execute("order:1", (lease) -> this.template.keys("*order*1*"));
+		Set<String> during = this.locks.execute(LockRequest.of("order:1").withTtl(LongTtl.VALUE),
+				(lease) -> this.template.keys("*order*1*"));
 
 		assertThat(during).isNotEmpty();
 		await().untilAsserted(() -> assertThat(this.template.keys("*order*1*")).isEmpty());

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -79,7 +80,8 @@ class TwoInstancesTests {
 		SpringApplication application = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
 			.properties("spring.application.name=shop", "spring.data.redis.port=" + RedisServer.shared().port(),
 					"spring.datasource.url=" + database.getURL(), "spring.datasource.username=" + database.getUser(),
-					"spring.datasource.password=", "lock.fencing.jdbc.initialize-schema=always", "lock.wait-time=100s")
+					"spring.datasource.password=", "lock.fencing.jdbc.initialize-schema=always", "lock.wait-time=100s",
+					LongTtl.PROPERTY)
 			.build();
 		return application.run();
 	}

@@ -13,6 +13,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -29,9 +30,9 @@ class GroupAcquisitionTests {
 	private final ControlledBackend backend = new ControlledBackend(this.store);
 
 	/** Another process. */
-	private final LockTemplate other = new LockTemplate(this.store, new LockSettings("app"));
+	private final LockTemplate other = new LockTemplate(this.store, LongTtl.settings("app"));
 
-	private final LockTemplate template = new LockTemplate(this.backend, new LockSettings("app"));
+	private final LockTemplate template = new LockTemplate(this.backend, LongTtl.settings("app"));
 
 	@AfterEach
 	void nothingIsLeftBehind() {

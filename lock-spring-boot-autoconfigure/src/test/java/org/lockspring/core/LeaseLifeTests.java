@@ -25,6 +25,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -56,8 +57,8 @@ class LeaseLifeTests {
 	private LockTemplate template = template(OnLoss.FLAG, Duration.ofHours(1), OnUnavailable.FAIL);
 
 	private LockTemplate template(OnLoss onLoss, Duration maxHold, OnUnavailable onUnavailable) {
-		LockSettings settings = new LockSettings("app", LONG, Duration.ZERO, maxHold, onLoss, HandOverLimits.DEFAULT,
-				onUnavailable);
+		LockSettings settings = new LockSettings("app", LongTtl.VALUE, Duration.ZERO, maxHold, onLoss,
+				HandOverLimits.DEFAULT, onUnavailable);
 		return new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(),
 				new SimpleAsyncTaskExecutor("lock-renewal-"), this.losses::add);
 	}
@@ -221,8 +222,8 @@ class LeaseLifeTests {
 				await().until(() -> !lease.isValid());
 			}
 		};
-		LockSettings settings = new LockSettings("app", LONG, Duration.ZERO, Duration.ofHours(1), OnLoss.INTERRUPT,
-				HandOverLimits.DEFAULT, OnUnavailable.FAIL);
+		LockSettings settings = new LockSettings("app", LongTtl.VALUE, Duration.ZERO, Duration.ofHours(1),
+				OnLoss.INTERRUPT, HandOverLimits.DEFAULT, OnUnavailable.FAIL);
 		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(slow));
 		assertThatExceptionOfType(InterruptedException.class)
 			.isThrownBy(() -> this.template.execute(ending("k"), (lease) -> {
@@ -234,7 +235,7 @@ class LeaseLifeTests {
 	@Test
 	void listenerThatFailsDoesNotHarmOthers() {
 		this.template.close();
-		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), new LockSettings("app"),
+		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"),
 				List.of(), new SimpleAsyncTaskExecutor("lock-renewal-"), (event) -> {
 					this.losses.add(event);
 					throw new IllegalStateException("listener");
@@ -503,7 +504,7 @@ class LeaseLifeTests {
 	@Test
 	void listenerThatThrowsAnErrorDoesNotEndTheWatch() {
 		this.template.close();
-		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), new LockSettings("app"),
+		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"),
 				List.of(), new SimpleAsyncTaskExecutor("lock-renewal-"), (event) -> {
 					this.losses.add(event);
 					throw new AssertionError("listener");
@@ -538,7 +539,7 @@ class LeaseLifeTests {
 	}
 
 	private LockTemplate template(Executor renewals) {
-		return new LockTemplate(new LockBackends(this.backend, this.backend), new LockSettings("app"), List.of(),
+		return new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"), List.of(),
 				renewals, this.losses::add);
 	}
 

@@ -24,6 +24,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -48,7 +49,7 @@ class LockQueueTests {
 	private LockTemplate template = template(new HandOverLimits(true, 1000, LONG));
 
 	private LockTemplate template(HandOverLimits limits) {
-		LockSettings settings = new LockSettings("app", LONG, LONG, Duration.ofHours(1), OnLoss.FLAG, limits,
+		LockSettings settings = new LockSettings("app", LongTtl.VALUE, LONG, Duration.ofHours(1), OnLoss.FLAG, limits,
 				OnUnavailable.FAIL);
 		return new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(),
 				new SimpleAsyncTaskExecutor(), (event) -> {

@@ -15,6 +15,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -24,7 +25,7 @@ class LockRegistryTests {
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
-	private final LockTemplate template = new LockTemplate(this.store, new LockSettings("app"));
+	private final LockTemplate template = new LockTemplate(this.store, LongTtl.settings("app"));
 
 	private final LockRegistry registry = new LockRegistry(this.template, LockMode.EFFICIENCY);
 

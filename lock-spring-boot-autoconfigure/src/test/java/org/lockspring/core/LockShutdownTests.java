@@ -22,6 +22,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.support.GenericApplicationContext;
 
@@ -35,7 +36,7 @@ class LockShutdownTests {
 
 	private final ControlledBackend backend = new ControlledBackend(new MemoryLockBackend());
 
-	private final LockTemplate template = new LockTemplate(this.backend, new LockSettings("app"));
+	private final LockTemplate template = new LockTemplate(this.backend, LongTtl.settings("app"));
 
 	@AfterEach
 	void close() {
@@ -66,7 +67,7 @@ class LockShutdownTests {
 		MemoryLockBackend store = new MemoryLockBackend();
 		AtomicReference<LockTemplate> template = new AtomicReference<>();
 		List<Boolean> idle = new CopyOnWriteArrayList<>();
-		template.set(new LockTemplate(new LockBackends(store, store), new LockSettings("app"), List.of(), Runnable::run,
+		template.set(new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"), List.of(), Runnable::run,
 				(event) -> idle.add(template.get().isIdle())));
 		LockLease lease = template.get().acquire(LockRequest.of("k").withMode(mode));
 		store.reset();

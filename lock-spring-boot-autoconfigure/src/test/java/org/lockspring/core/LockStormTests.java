@@ -55,7 +55,7 @@ class LockStormTests {
 			try (Process one = new Process(server); Process two = new Process(server)) {
 				storm(seed, log, server, one, two);
 				// Much sooner than the longest ttl
-				await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertThat(entries(server)).isEmpty());
+				await().untilAsserted(() -> assertThat(entries(server)).isEmpty());
 				await().until(() -> one.template.isIdle() && two.template.isIdle());
 				assertThat(server.info("cmdstat_pexpire")).as("renewals").isNotEmpty();
 				logger.info(log + " in " + Duration.ofNanos(System.nanoTime() - start));

@@ -15,6 +15,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -74,7 +75,7 @@ class ManyKeysTests {
 			connections.start();
 			backend = new RedisLockBackend(connections, Duration.ofDays(7), "redis");
 		}
-		LockTemplate template = new LockTemplate(backend, new LockSettings("many"));
+		LockTemplate template = new LockTemplate(backend, LongTtl.settings("many"));
 		for (int i = 0; i < keys; i++) {
 			// Counters of fencing stay in Redis on purpose
 			LockMode mode = (connections == null && i % 2 == 0) ? LockMode.CORRECTNESS : LockMode.EFFICIENCY;

@@ -24,6 +24,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.SharedStore;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
@@ -41,7 +42,7 @@ class PermitsTests {
 
 	private final LockRequest request = LockRequest.of(UUID.randomUUID().toString())
 		.withPermits(PERMITS)
-		.withTtl(Duration.ofSeconds(60));
+		.withTtl(LongTtl.VALUE);
 
 	private final List<AutoCloseable> opened = new ArrayList<>();
 

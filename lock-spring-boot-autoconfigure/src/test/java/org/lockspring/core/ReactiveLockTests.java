@@ -27,6 +27,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -59,7 +60,7 @@ class ReactiveLockTests {
 	private final ReactiveLockTemplate reactive = new ReactiveLockTemplate(this.template);
 
 	private LockTemplate template(OnUnavailable onUnavailable) {
-		LockSettings settings = new LockSettings("app", LONG, Duration.ZERO, Duration.ofHours(1), OnLoss.FLAG,
+		LockSettings settings = new LockSettings("app", LongTtl.VALUE, Duration.ZERO, Duration.ofHours(1), OnLoss.FLAG,
 				HandOverLimits.DEFAULT, onUnavailable);
 		return new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(),
 				new SimpleAsyncTaskExecutor(), this.losses::add);

@@ -13,6 +13,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.StormLog.Ask;
 import org.lockspring.core.StormLog.Holder;
+import org.lockspring.testing.LongTtl;
 
 /** One thread of a storm, which takes locks in every way there is. */
 final class StormWorker extends Thread {
@@ -20,7 +21,7 @@ final class StormWorker extends Thread {
 	private static final Duration SHORT = Duration.ofMillis(60);
 
 	/** An entry that nobody releases is seen. */
-	private static final Duration LONG = Duration.ofSeconds(30);
+	private static final Duration LONG = LongTtl.VALUE;
 
 	private final LockTemplate template;
 

@@ -16,10 +16,10 @@ import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.EtcdServer;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -71,7 +71,7 @@ class EtcdErrorTests {
 		enableUsers();
 		try (Client client = client("app", "secret");
 				LockTemplate template = new LockTemplate(new EtcdLockBackend(client, Duration.ofSeconds(5), "etcd"),
-						new LockSettings("app"))) {
+						LongTtl.settings("app"))) {
 			EtcdLockBackend backend = new EtcdLockBackend(client, Duration.ofSeconds(5), "etcd");
 			template.execute("k", (lease) -> null);
 			TestedEntry lease = TestedEntry.granted(backend, EtcdProcess.attempt(LockMode.CORRECTNESS, TTL));

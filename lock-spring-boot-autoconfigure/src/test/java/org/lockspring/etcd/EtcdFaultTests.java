@@ -24,6 +24,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,7 +54,7 @@ class EtcdFaultTests {
 	void connect() {
 		for (EtcdProcess each : new EtcdProcess[] { this.process, this.direct }) {
 			await().ignoreExceptions()
-				.until(() -> each.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG))
+				.until(() -> each.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE))
 					.release()
 					.toCompletableFuture()
 					.isDone());
@@ -79,7 +80,7 @@ class EtcdFaultTests {
 	void lostReplyIsUnavailableAndTheUnknownGrantIsReleased(LockMode mode) {
 		this.process.lostReplies.lose("Txn", 1);
 		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.process.backend, EtcdProcess.attempt(mode, LONG)))
+			.isThrownBy(() -> TestedEntry.acquire(this.process.backend, EtcdProcess.attempt(mode, LongTtl.VALUE)))
 			.withMessageContainingAll("'k'", "127.0.0.1:" + this.proxy.port(), "reply lost")
 			.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
 		await().until(() -> !this.direct.exists());
@@ -88,7 +89,7 @@ class EtcdFaultTests {
 	@Test
 	void lostReplyIsRetriedWithinTheWaitTimeAndGrantedOnce() {
 		this.process.lostReplies.lose("Txn", 2);
-		LockRequest request = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withTtl(LONG).withWaitTime(LONG);
+		LockRequest request = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withWaitTime(LONG);
 		this.process.template.execute(request, (lease) -> {
 			KeyValue entry = this.direct.entry();
 			assertThat(entry.getCreateRevision()).isEqualTo(lease.fencingToken().value());
@@ -101,8 +102,8 @@ class EtcdFaultTests {
 	@Test
 	void requestThatArrivesLateLeavesNothingBehind() throws Exception {
 		this.proxy.onlyRequestsWith(EtcdProcess.NAME).holdRequests();
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(
-				() -> TestedEntry.acquire(this.process.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, LONG)));
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> TestedEntry
+			.acquire(this.process.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)));
 		assertThat(this.direct.exists()).isFalse();
 		this.proxy.releaseRequests();
 		this.direct.template.execute(LockRequest.of("k").withWaitTime(LONG), (lease) -> null);
@@ -144,17 +145,17 @@ class EtcdFaultTests {
 
 	@Test
 	void releaseWithALostReplyEndsTheLockButNeverTheNextOne() throws Exception {
-		TestedEntry first = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry first = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		this.process.lostReplies.lose("Txn", 1);
 		assertThat(first.release()).failsWithin(LONG);
-		TestedEntry second = this.direct.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry second = this.direct.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		assertThat(first.release()).succeedsWithin(LONG).isEqualTo(Ownership.TAKEN);
-		assertThat(second.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(second.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
 	void releaseThatDidNotArriveIsRepeatedWhenTheNetworkHeals() {
-		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		this.proxy.blackhole();
 		assertThat(lease.release()).failsWithin(LONG);
 		this.proxy.heal();
@@ -163,15 +164,15 @@ class EtcdFaultTests {
 
 	@Test
 	void changeOfTheTtlWithALostReplyNeverMakesTheLeaseValidForTooLong() {
-		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		Duration shorter = Duration.ofSeconds(4);
 		this.process.lostReplies.lose("Txn", 1);
 		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.renew(shorter));
 		assertThat(lease.validUntil() - System.nanoTime()).isLessThan(shorter.toNanos());
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(lease.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 		long end = System.nanoTime() + shorter.plusSeconds(3).toNanos();
 		await().until(() -> System.nanoTime() - end > 0);
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(lease.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
@@ -189,13 +190,14 @@ class EtcdFaultTests {
 
 	@Test
 	void killedServerKeepsLocksAndTokensOverItsRestart() {
-		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		this.server.kill();
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.renew(LONG));
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.renew(LongTtl.VALUE));
 		this.server.restart();
 		this.server.awaitHealth();
-		await().ignoreExceptions().untilAsserted(() -> assertThat(lease.renew(LONG)).isEqualTo(Ownership.HELD));
-		LockAttempt next = EtcdProcess.attempt(LockMode.CORRECTNESS, LONG);
+		await().ignoreExceptions()
+			.untilAsserted(() -> assertThat(lease.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD));
+		LockAttempt next = EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE);
 		await().ignoreExceptions()
 			.untilAsserted(() -> assertThat(TestedEntry.acquire(this.direct.backend, next))
 				.isInstanceOf(Acquisition.Busy.class));
@@ -205,20 +207,21 @@ class EtcdFaultTests {
 
 	@Test
 	void serverThatLostItsDataIssuesNoTokenTwice() throws IOException {
-		this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LONG));
+		this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		this.server.restartEmpty();
 		await()
 			.ignoreExceptionsMatching(
 					(ex) -> ex instanceof LockUnavailableException unavailable && unavailable.isRetryable())
-			.untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(
-					() -> TestedEntry.acquire(this.process.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, LONG)))
+			.untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class)
+				.isThrownBy(() -> TestedEntry.acquire(this.process.backend,
+						EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)))
 				.withMessageContainingAll("gone back in time", "'k'")
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse()));
 		assertThat(this.process.backend.assumptions(LockMode.CORRECTNESS)).extracting(Assumption::finding)
 			.contains(Finding.VIOLATED);
 		// The other client may not have connected to the new server yet
 		await().ignoreExceptions().until(() -> !this.direct.exists());
-		this.process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, LONG));
+		this.process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE));
 	}
 
 	@Test
@@ -231,10 +234,13 @@ class EtcdFaultTests {
 				this.proxy.cutAll();
 				long renewals = this.server.requests("LeaseKeepAlive");
 				await().until(() -> this.server.requests("LeaseKeepAlive") > renewals);
-				assertThat(TestedEntry.acquire(this.direct.backend, EtcdProcess.attempt(LockMode.EFFICIENCY, LONG)))
+				assertThat(TestedEntry.acquire(this.direct.backend,
+						EtcdProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE)))
 					.isInstanceOf(Acquisition.Busy.class);
 				assertThat(lease.isValid()).isTrue();
 			}
+			// From here on, only the release frees the lock
+			await().ignoreException(LockUnavailableException.class).untilAsserted(() -> lease.extend(LongTtl.VALUE));
 			return null;
 		});
 		// The release is repeated if its connection was just cut

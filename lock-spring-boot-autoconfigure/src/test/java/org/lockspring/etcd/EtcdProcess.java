@@ -11,9 +11,9 @@ import io.etcd.jetcd.KeyValue;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.LongTtl;
 
 /** A client with a backend and a template, as one process would have them. */
 final class EtcdProcess implements AutoCloseable {
@@ -31,7 +31,7 @@ final class EtcdProcess implements AutoCloseable {
 	EtcdProcess(Duration timeout, String... endpoints) {
 		this.client = EtcdLockBackend.clientBuilder(timeout).interceptor(this.lostReplies).endpoints(endpoints).build();
 		this.backend = new EtcdLockBackend(this.client, timeout, String.join(",", endpoints));
-		this.template = new LockTemplate(this.backend, new LockSettings("app"));
+		this.template = new LockTemplate(this.backend, LongTtl.settings("app"));
 	}
 
 	TestedEntry granted(LockAttempt attempt) {

@@ -180,7 +180,7 @@ class EtcdWaitTests {
 	}
 
 	private static LockRequest request() {
-		return LockRequest.of("k").withTtl(Duration.ofSeconds(60)).withWaitTime(Duration.ofSeconds(60));
+		return LockRequest.of("k").withWaitTime(Duration.ofSeconds(60));
 	}
 
 }

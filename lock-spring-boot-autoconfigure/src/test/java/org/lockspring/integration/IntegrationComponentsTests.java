@@ -19,6 +19,7 @@ import org.lockspring.LockMode;
 import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -160,7 +161,7 @@ class IntegrationComponentsTests {
 			return new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
 				.logStartupInfo(false)
 				.properties("spring.application.name=app", "lock.efficiency.backend=" + name(),
-						"lock.correctness.backend=" + name(), this.connection)
+						"lock.correctness.backend=" + name(), this.connection, LongTtl.PROPERTY)
 				.properties(properties)
 				.run();
 		}

@@ -22,10 +22,10 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -77,7 +77,7 @@ abstract class JdbcLockFaultContract {
 		this.proxy = open(FaultProxy.to("127.0.0.1", port()));
 		this.direct = backend(port());
 		this.backend = backend(this.proxy.port());
-		this.template = open(new LockTemplate(this.backend, new LockSettings("app")));
+		this.template = open(new LockTemplate(this.backend, LongTtl.settings("app")));
 	}
 
 	private JdbcLockBackend backend(int port) {
@@ -174,6 +174,8 @@ abstract class JdbcLockFaultContract {
 			await().until(() -> this.template.locks().get(0).renewals() > 0);
 			assertThat(lease.isValid()).isTrue();
 			assertThat(tryAcquire(this.direct)).isEmpty();
+			// From here on, only the release frees the lock
+			await().ignoreException(LockUnavailableException.class).untilAsserted(() -> lease.extend(LongTtl.VALUE));
 			return null;
 		});
 		awaitFree();

@@ -26,6 +26,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.leader.Candidate.Term;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.SharedStore;
 import org.lockspring.testing.TestJvm;
@@ -186,9 +187,9 @@ class LeaderElectionTests {
 	@Test
 	void workUnderWayKeepsTheNextInstanceWaiting() throws Exception {
 		MemoryLockBackend store = new MemoryLockBackend();
-		Candidate first = add(new Candidate(store, this.name, TTL));
+		Candidate first = add(new Candidate(store, this.name, LongTtl.VALUE));
 		awaitLeader();
-		Candidate second = add(new Candidate(store, this.name, TTL));
+		Candidate second = add(new Candidate(store, this.name, LongTtl.VALUE));
 		CountDownLatch begun = new CountDownLatch(1);
 		CountDownLatch end = new CountDownLatch(1);
 		Future<Optional<Boolean>> work = start(() -> first.election().execute((lease) -> {

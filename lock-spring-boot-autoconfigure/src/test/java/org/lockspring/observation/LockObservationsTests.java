@@ -51,6 +51,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import reactor.core.Disposable;
@@ -74,7 +75,7 @@ class LockObservationsTests {
 	private static final LockRequest CORRECT = ORDER.withMode(LockMode.CORRECTNESS);
 
 	/** They allow a hand-over also to a thread that begins to wait late. */
-	private static final LockSettings SETTINGS = new LockSettings("app", Duration.ofSeconds(30), Duration.ZERO,
+	private static final LockSettings SETTINGS = new LockSettings("app", LongTtl.VALUE, Duration.ZERO,
 			Duration.ofHours(1), OnLoss.FLAG, new HandOverLimits(true, 10, Duration.ofMinutes(1)), OnUnavailable.FAIL);
 
 	private static LettuceConnectionFactory connections;

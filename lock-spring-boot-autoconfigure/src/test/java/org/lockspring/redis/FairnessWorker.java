@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
 /**
@@ -45,7 +45,7 @@ final class FairnessWorker {
 
 	private FairnessWorker(RedisDriver.Process process, LockMode mode) {
 		this.redis = new StringRedisTemplate(process.connections());
-		this.template = new LockTemplate(process.backend(), new LockSettings("app"));
+		this.template = new LockTemplate(process.backend(), LongTtl.settings("app"));
 		this.request = LockRequest.of("k").withMode(mode).withWaitTime(Duration.ofMinutes(2));
 	}
 

@@ -9,6 +9,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -27,7 +28,7 @@ class RedisClusterFailoverTests {
 
 	private static final LockRequest REQUEST = LockRequest.of("k")
 		.withMode(LockMode.CORRECTNESS)
-		.withTtl(Duration.ofMinutes(2))
+		.withTtl(LongTtl.VALUE)
 		.withWaitTime(Duration.ofMinutes(1));
 
 	@Test

@@ -16,9 +16,9 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RespConnection;
 import org.lockspring.testing.UsesServer;
@@ -203,7 +203,7 @@ class RedisErrorTests {
 	void busyScriptIsWaitedOutWithinTheWaitTime(LockMode mode) throws InterruptedException {
 		// Redis 7 also calls it busy-reply-threshold
 		this.server.command("CONFIG", "SET", "lua-time-limit", "10");
-		LockTemplate template = new LockTemplate(this.backend, new LockSettings("app1"));
+		LockTemplate template = new LockTemplate(this.backend, LongTtl.settings("app1"));
 		Thread loop = new Thread(() -> {
 			try (RespConnection connection = this.server.connect(Duration.ofSeconds(20))) {
 				connection.command("EVAL", "while true do end", "0");

@@ -17,10 +17,10 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -91,7 +91,7 @@ class RedisFaultTests {
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void lostReplyIsRetriedWithinTheWaitTime(LockMode mode) {
-		LockTemplate template = new LockTemplate(this.impatient.backend(), new LockSettings("app"));
+		LockTemplate template = new LockTemplate(this.impatient.backend(), LongTtl.settings("app"));
 		onlyAcquisitions(mode).swallowReplies(1);
 		String result = template.execute(LockRequest.of("k").withMode(mode).withWaitTime(LONG), (lease) -> {
 			assertThat((String) this.server.command("GET", NAME)).isNotNull();
@@ -148,7 +148,7 @@ class RedisFaultTests {
 	@Test
 	void stoppedServerIsUnavailableAndTheLockIsFreeWhenItGoesOn() {
 		this.server.pause();
-		LockTemplate template = new LockTemplate(this.impatient.backend(), new LockSettings("app"));
+		LockTemplate template = new LockTemplate(this.impatient.backend(), LongTtl.settings("app"));
 		assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(() -> template.acquire(LockRequest.of("k").withMode(LockMode.CORRECTNESS)));
 		this.server.resume();
@@ -160,7 +160,7 @@ class RedisFaultTests {
 	void restartedEmptyServerStillGivesLargerTokens() {
 		long before = granted(this.patient, LockMode.CORRECTNESS).fencingToken().value();
 		this.server.restart();
-		LockTemplate template = new LockTemplate(this.impatient.backend(), new LockSettings("app"));
+		LockTemplate template = new LockTemplate(this.impatient.backend(), LongTtl.settings("app"));
 		LockRequest request = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withWaitTime(LONG);
 		long after = template.execute(request, (lease) -> lease.fencingToken().value());
 		assertThat(after).isGreaterThan(before);
@@ -169,7 +169,7 @@ class RedisFaultTests {
 	@Test
 	void interruptDuringTheRequestLeavesNothingBehindAndKeepsTheFlag() throws InterruptedException {
 		this.proxy.holdRequests();
-		LockTemplate template = new LockTemplate(this.impatient.backend(), new LockSettings("app"));
+		LockTemplate template = new LockTemplate(this.impatient.backend(), LongTtl.settings("app"));
 		boolean[] flag = new boolean[1];
 		Throwable[] failure = new Throwable[1];
 		Thread caller = new Thread(() -> {
@@ -256,7 +256,7 @@ class RedisFaultTests {
 	}
 
 	private static LockAttempt attempt(LockMode mode) {
-		return new LockAttempt(NAME, UUID.randomUUID().toString(), mode, Duration.ofMinutes(2), "'k'");
+		return new LockAttempt(NAME, UUID.randomUUID().toString(), mode, LongTtl.VALUE, "'k'");
 	}
 
 }

@@ -18,10 +18,10 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -116,8 +116,8 @@ class RedisHandOverTests {
 					.join();
 				return granted(next).release().toCompletableFuture().join() == Ownership.HELD;
 			});
-			TestedEntry holder = granted(TestedEntry.acquire(this.backend, attempt(mode, TTL)));
-			LockAttempt next = attempt(mode, TTL);
+			TestedEntry holder = granted(TestedEntry.acquire(this.backend, attempt(mode, LongTtl.VALUE)));
+			LockAttempt next = attempt(mode, LongTtl.VALUE);
 			this.proxy.onlyRequestsWith(next.owner()).swallowReplies(1);
 			assertThat(impatient.backend().handOver(holder.entry(), next)).failsWithin(TTL)
 				.withThrowableOfType(ExecutionException.class)
@@ -133,8 +133,8 @@ class RedisHandOverTests {
 	void tokensRiseThroughHandOversOfTwoProcesses() throws InterruptedException {
 		LettuceConnectionFactory others = Connections.lettuce(this.server);
 		try (RedisLockBackend other = new RedisLockBackend(others, Duration.ofDays(7), "other");
-				LockTemplate here = new LockTemplate(this.backend, new LockSettings("app"));
-				LockTemplate there = new LockTemplate(other, new LockSettings("app"))) {
+				LockTemplate here = new LockTemplate(this.backend, LongTtl.settings("app"));
+				LockTemplate there = new LockTemplate(other, LongTtl.settings("app"))) {
 			List<Long> tokens = new CopyOnWriteArrayList<>();
 			List<Thread> threads = new ArrayList<>();
 			LockRequest request = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withWaitTime(TTL);

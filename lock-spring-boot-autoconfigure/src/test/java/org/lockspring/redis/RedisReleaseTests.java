@@ -18,6 +18,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -154,7 +155,7 @@ class RedisReleaseTests {
 
 	private static Acquisition acquire(RedisLockBackend over, LockMode mode, String name) {
 		return TestedEntry.acquire(over,
-				new LockAttempt(name, UUID.randomUUID().toString(), mode, Duration.ofMinutes(1), "'k' of Job#run"));
+				new LockAttempt(name, UUID.randomUUID().toString(), mode, LongTtl.VALUE, "'k' of Job#run"));
 	}
 
 }

@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -28,7 +28,7 @@ class RedisRoundTripTests {
 
 	private final RedisDriver.Process process = RedisDriver.LETTUCE.process(this.server.port());
 
-	private final LockTemplate template = new LockTemplate(this.process.backend(), new LockSettings("app"));
+	private final LockTemplate template = new LockTemplate(this.process.backend(), LongTtl.settings("app"));
 
 	@AfterEach
 	void close() {

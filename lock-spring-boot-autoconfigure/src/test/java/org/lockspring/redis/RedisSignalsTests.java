@@ -19,6 +19,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -276,7 +277,7 @@ class RedisSignalsTests {
 
 	private TestedEntry acquire(String name, LockMode mode) {
 		return TestedEntry.granted(this.process.backend(),
-				new LockAttempt(name, UUID.randomUUID().toString(), mode, TIMEOUT, name));
+				new LockAttempt(name, UUID.randomUUID().toString(), mode, LongTtl.VALUE, name));
 	}
 
 	private void release(String name, LockMode mode) {

@@ -19,9 +19,9 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisSentinel;
 import org.lockspring.testing.RedisServer;
@@ -52,7 +52,7 @@ class RedisTopologyLockTests {
 					List<LockLease> leases = new ArrayList<>();
 					for (String key : STRANGE_KEYS) {
 						LockLease lease = template.acquire(LockRequest.of(key).withMode(mode));
-						lease.extend(Duration.ofSeconds(60));
+						lease.extend(LongTtl.VALUE);
 						leases.add(lease);
 						assertThat(cluster.command("EXISTS", lease.name())).isEqualTo(1L);
 						assertThat(slot(cluster, lease.name())).isEqualTo(slot(cluster, lease.name() + ":fence"));
@@ -173,8 +173,10 @@ class RedisTopologyLockTests {
 		try (RedisSentinel sentinel = RedisSentinel.start()) {
 			with("lettuce", List.of("spring.data.redis.sentinel.master=" + RedisSentinel.MASTER_NAME,
 					"spring.data.redis.sentinel.nodes=" + sentinel.sentinel()), (template) -> {
+						// The entry has to expire if the failover loses its release
 						LockRequest request = LockRequest.of("k")
 							.withMode(LockMode.CORRECTNESS)
+							.withTtl(Duration.ofSeconds(30))
 							.withWaitTime(Duration.ofMinutes(2));
 						long before = template.execute(request, (lease) -> lease.fencingToken().value());
 						sentinel.failover();
@@ -204,7 +206,7 @@ class RedisTopologyLockTests {
 
 	private static void with(String client, List<String> properties, Function<LockTemplate, Object> test) {
 		withBackend(client, properties, (backend) -> {
-			try (LockTemplate template = new LockTemplate(backend, new LockSettings("app"))) {
+			try (LockTemplate template = new LockTemplate(backend, LongTtl.settings("app"))) {
 				test.apply(template);
 			}
 		});

@@ -24,6 +24,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -34,7 +35,7 @@ import static org.awaitility.Awaitility.await;
 @UsesServer("redis")
 class RedisWaitTests {
 
-	private static final LockSettings SETTINGS = new LockSettings("app");
+	private static final LockSettings SETTINGS = LongTtl.settings("app");
 
 	private static final String NAME = "app:{k}";
 
@@ -151,13 +152,12 @@ class RedisWaitTests {
 			LockTemplate template = (i % 2 == 0) ? here : there;
 			LockRequest request = LockRequest.of("k" + i % 5)
 				.withMode(LockMode.values()[i / 5 % 2])
-				.withTtl(Duration.ofSeconds(20))
 				.withWaitTime(Duration.ofMinutes(2));
 			threads.add(new Thread(() -> {
 				try {
 					for (int round = 0; round < 10; round++) {
 						template.execute(request, (lease) -> {
-							lease.extend(Duration.ofSeconds(20));
+							lease.extend(LongTtl.VALUE);
 							return null;
 						});
 					}
@@ -180,7 +180,7 @@ class RedisWaitTests {
 	}
 
 	private static LockRequest request(LockMode mode) {
-		return LockRequest.of("k").withMode(mode).withTtl(Duration.ofSeconds(30)).withWaitTime(Duration.ofSeconds(30));
+		return LockRequest.of("k").withMode(mode).withWaitTime(Duration.ofSeconds(30));
 	}
 
 	private RedisDriver.Process process(RedisDriver driver) {

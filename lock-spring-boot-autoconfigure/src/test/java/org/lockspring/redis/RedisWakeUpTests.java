@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -33,8 +33,8 @@ class RedisWakeUpTests {
 		try (RedisServer server = RedisServer.start();
 				RedisDriver.Process one = RedisDriver.LETTUCE.process(server.port());
 				RedisDriver.Process two = RedisDriver.LETTUCE.process(server.port());
-				LockTemplate here = new LockTemplate(one.backend(), new LockSettings("app"));
-				LockTemplate there = new LockTemplate(two.backend(), new LockSettings("app"))) {
+				LockTemplate here = new LockTemplate(one.backend(), LongTtl.settings("app"));
+				LockTemplate there = new LockTemplate(two.backend(), LongTtl.settings("app"))) {
 			for (int round = 0; round < 6; round++) {
 				LockLease held = here.acquire(request);
 				server.command("CONFIG", "RESETSTAT");
@@ -69,8 +69,8 @@ class RedisWakeUpTests {
 		try (RedisServer server = RedisServer.start();
 				RedisDriver.Process one = RedisDriver.LETTUCE.process(server.port());
 				RedisDriver.Process two = RedisDriver.LETTUCE.process(server.port());
-				LockTemplate here = new LockTemplate(one.backend(), new LockSettings("app"));
-				LockTemplate there = new LockTemplate(two.backend(), new LockSettings("app"));
+				LockTemplate here = new LockTemplate(one.backend(), LongTtl.settings("app"));
+				LockTemplate there = new LockTemplate(two.backend(), LongTtl.settings("app"));
 				LockLease held = here.acquire(request)) {
 			assertThat(held.isValid()).isTrue();
 			server.command("CONFIG", "RESETSTAT");

@@ -19,6 +19,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -40,7 +41,7 @@ class WrappedBackendTests {
 	private final Set<String> called = ConcurrentHashMap.newKeySet();
 
 	private final LockTemplate template = new LockTemplate(wrap(this.process.backend()),
-			new LockSettings("app", Duration.ofSeconds(30), Duration.ZERO, Duration.ofHours(1), OnLoss.FLAG,
+			new LockSettings("app", LongTtl.VALUE, Duration.ZERO, Duration.ofHours(1), OnLoss.FLAG,
 					new HandOverLimits(true, 10, Duration.ofMinutes(1)), OnUnavailable.FAIL));
 
 	private LockBackend wrap(LockBackend backend) {
@@ -76,7 +77,7 @@ class WrappedBackendTests {
 	@Test
 	void waiterIsWokenByTheReleaseOfAnotherProcess() throws Exception {
 		try (RedisDriver.Process other = RedisDriver.LETTUCE.process(this.server.port())) {
-			LockTemplate there = new LockTemplate(other.backend(), new LockSettings("app"));
+			LockTemplate there = new LockTemplate(other.backend(), LongTtl.settings("app"));
 			LockLease held = there.acquire(REQUEST);
 			Thread waiting = waiter();
 			await().until(() -> this.called.contains("onRelease"));

@@ -139,7 +139,7 @@ class RollingDeploymentTests {
 	}
 
 	@Configuration(proxyBeanMethods = false)
-	@EnableSchedulerLock(defaultLockAtMostFor = "1m")
+	@EnableSchedulerLock(defaultLockAtMostFor = "10m")
 	@ImportAutoConfiguration({ DataRedisAutoConfiguration.class, DataSourceAutoConfiguration.class })
 	@Import(Job.class)
 	static class Application {

@@ -14,10 +14,10 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockBackends;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.testing.LongTtl;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -77,7 +77,7 @@ final class Client implements AutoCloseable {
 			this.manager.addListener(fence);
 			this.manager.addListener(release);
 		}
-		this.locks = new LockTemplate(new LockBackends(store, store), new LockSettings("app"), List.of(fence, release));
+		this.locks = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"), List.of(fence, release));
 	}
 
 	static Client of(DataSource database, LockBackend store) {

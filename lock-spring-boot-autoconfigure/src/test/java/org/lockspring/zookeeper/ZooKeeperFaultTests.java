@@ -33,6 +33,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -96,7 +97,7 @@ class ZooKeeperFaultTests {
 						(ex) -> ex instanceof LockUnavailableException unavailable && unavailable.isRetryable())
 				.untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class)
 					.isThrownBy(() -> TestedEntry.acquire(this.process.backend,
-							ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LONG)))
+							ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)))
 					.withMessageContaining("gone back in time")
 					.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse()));
 			// The refused entry is released in the meantime
@@ -123,7 +124,7 @@ class ZooKeeperFaultTests {
 	@ParameterizedTest
 	@EnumSource
 	void lostReplyIsUnavailableAndTheUnknownGrantIsReleased(LockMode mode) {
-		LockAttempt attempt = ZooKeeperProcess.attempt(mode, LONG);
+		LockAttempt attempt = ZooKeeperProcess.attempt(mode, LongTtl.VALUE);
 		this.proxy.onlyRequestsWith(attempt.owner()).cutAfterRequest();
 		try {
 			// The reply may have come before the cut, and then the release fails and is
@@ -141,7 +142,7 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void requestThatArrivesLateLeavesNothingBehind() throws Exception {
-		LockAttempt attempt = ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LONG);
+		LockAttempt attempt = ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE);
 		this.proxy.onlyRequestsWith(attempt.owner()).holdRequests();
 		assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(() -> TestedEntry.acquire(this.process.backend, attempt));
@@ -170,8 +171,7 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void holderThatIsCutOffStopsBeforeItsSessionEnds() throws Exception {
-		LockLease lease = this.process.template
-			.acquire(LockRequest.of("k").withMode(LockMode.CORRECTNESS).withTtl(LONG));
+		LockLease lease = this.process.template.acquire(LockRequest.of("k").withMode(LockMode.CORRECTNESS));
 		await().during(SESSION).until(lease::isValid);
 		this.proxy.blackhole();
 		await().pollInterval(Duration.ofMillis(10)).until(() -> {
@@ -188,14 +188,15 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void killedSessionLosesTheLockAndNeverTouchesTheNextOne() throws Exception {
-		TestedEntry first = this.process.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry first = this.process.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		kill(this.process.client.getZookeeperClient().getZooKeeper());
 		await().until(() -> !this.direct.exists());
-		TestedEntry second = this.direct.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LONG));
+		TestedEntry second = this.direct.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		assertThat(second.fencingToken().isNewerThan(first.fencingToken())).isTrue();
-		await().ignoreExceptions().untilAsserted(() -> assertThat(first.renew(LONG)).isEqualTo(Ownership.TAKEN));
+		await().ignoreExceptions()
+			.untilAsserted(() -> assertThat(first.renew(LongTtl.VALUE)).isEqualTo(Ownership.TAKEN));
 		assertThat(first.release()).isCompletedWithValue(Ownership.TAKEN);
-		assertThat(second.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(second.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 		await().until(() -> first.validUntil() - System.nanoTime() < 0);
 	}
 
@@ -212,7 +213,7 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void nodeOfTheSessionBeforeIsNotAdopted() throws Exception {
-		LockAttempt attempt = ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LONG);
+		LockAttempt attempt = ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE);
 		// As it looks to a process that has another session by now
 		this.direct.client.create()
 			.withMode(CreateMode.EPHEMERAL)
@@ -225,7 +226,7 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void waiterSurvivesAServerThatStopsMeanwhile() throws Exception {
-		TestedEntry held = this.direct.granted(ZooKeeperProcess.attempt(LockMode.EFFICIENCY, LONG));
+		TestedEntry held = this.direct.granted(ZooKeeperProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE));
 		LockRequest request = LockRequest.of("k").withWaitTime(LONG);
 		CompletableFuture<Long> waiting = CompletableFuture
 			.supplyAsync(() -> this.process.template.execute(request, (lease) -> System.nanoTime()));
@@ -251,7 +252,8 @@ class ZooKeeperFaultTests {
 		try (ZooKeeperProcess shortSession = new ZooKeeperProcess("127.0.0.1:" + this.proxy.port(),
 				Duration.ofSeconds(1))) {
 			await().ignoreExceptions()
-				.until(() -> shortSession.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LONG)) != null);
+				.until(() -> shortSession
+					.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)) != null);
 			this.process.close();
 			this.proxy.blackhole();
 			Set<ZooKeeper> handles = new HashSet<>();
@@ -340,7 +342,7 @@ class ZooKeeperFaultTests {
 	void lockIsKeptUntilMinHoldHasElapsed() {
 		Duration hold = Duration.ofMillis(1500);
 		long start = System.nanoTime();
-		this.process.template.execute(LockRequest.of("k").withMinHold(hold).withTtl(LONG), (lease) -> null);
+		this.process.template.execute(LockRequest.of("k").withMinHold(hold), (lease) -> null);
 		LockRequest request = LockRequest.of("k").withWaitTime(LONG);
 		this.direct.template.execute(request, (lease) -> null);
 		assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(hold, Duration.ofSeconds(30));

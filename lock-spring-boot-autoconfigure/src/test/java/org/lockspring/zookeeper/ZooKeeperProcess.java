@@ -14,10 +14,10 @@ import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.FreePorts;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.TestServers;
 
 /** A client with a backend and a template, as one process would have them. */
@@ -36,7 +36,7 @@ final class ZooKeeperProcess implements AutoCloseable {
 	ZooKeeperProcess(String connectString, Duration sessionTimeout) {
 		this.client = client(connectString, sessionTimeout);
 		this.backend = new ZooKeeperLockBackend(this.client, Duration.ofSeconds(5));
-		this.template = new LockTemplate(this.backend, new LockSettings("app"));
+		this.template = new LockTemplate(this.backend, LongTtl.settings("app"));
 	}
 
 	/** With short ticks, so that short sessions are possible. */
