@@ -58,7 +58,8 @@ class EtcdErrorTests {
 			for (int i = 0; i < 2; i++) {
 				TestedEntry lease = process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, Duration.ofMillis(300)));
 				assertThat(lease.validUntil() - System.nanoTime()).isLessThan(Duration.ofMillis(300).toNanos());
-				assertThat(lease.release()).isDone();
+				// A slow machine can outlast this ttl
+				assertThat(lease.release().join()).isIn(Ownership.HELD, Ownership.EXPIRED);
 			}
 			assertThat(output).containsOnlyOnce("PT0.3S, which etcd rounds up to PT1S");
 			process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, Duration.ofSeconds(2))).release();

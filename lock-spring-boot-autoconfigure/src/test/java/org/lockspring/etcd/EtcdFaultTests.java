@@ -56,8 +56,7 @@ class EtcdFaultTests {
 			await().ignoreExceptions()
 				.until(() -> each.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE))
 					.release()
-					.toCompletableFuture()
-					.isDone());
+					.join() == Ownership.HELD);
 		}
 	}
 

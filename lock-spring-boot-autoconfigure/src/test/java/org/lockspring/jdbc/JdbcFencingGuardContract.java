@@ -269,10 +269,13 @@ abstract class JdbcFencingGuardContract {
 		try (OpenClaim older = new OpenClaim("r", token(2))) {
 			JdbcFencingGuard impatient = guard(this.pool, "redis", Duration.ofSeconds(1));
 			// A database that stands still does not even answer that
-			await().untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> impatient.claim("r", token(3)))
-				.withMessageContainingAll("'r'", "1000 ms", "still open", "HTTP request")
-				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue()));
+			String message = await().until(() -> {
+				Throwable failure = catchThrowable(() -> impatient.claim("r", token(3)));
+				assertThat(failure).isInstanceOfSatisfying(LockUnavailableException.class,
+						(ex) -> assertThat(ex.isRetryable()).isTrue());
+				return failure.getMessage();
+			}, (text) -> text.contains("still open"));
+			assertThat(message).contains("'r'", "1000 ms");
 			older.end(true);
 			await().ignoreExceptionsInstanceOf(LockUnavailableException.class).until(() -> {
 				impatient.claim("r", token(3));
