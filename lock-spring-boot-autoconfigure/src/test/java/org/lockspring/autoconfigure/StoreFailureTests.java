@@ -25,6 +25,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -141,16 +142,16 @@ class StoreFailureTests {
 	}
 
 	@Test
-	void interruptEndsTheWaitAtOnceAndLeavesNothing() throws InterruptedException {
+	void interruptEndsTheWaitAtOnceAndLeavesNothing() {
 		try (Instance instance = instance(); Instance other = instance()) {
 			LockLease held = other.locks().acquire("k");
 			AtomicReference<Throwable> failure = new AtomicReference<>();
 			AtomicReference<Boolean> flag = new AtomicReference<>();
 			AtomicInteger bodies = new AtomicInteger();
-			Thread waiter = new Thread(() -> {
+			CheckedThread waiter = new CheckedThread(() -> {
 				try {
 					instance.locks()
-						.execute(LockRequest.of("k").withWaitTime(Duration.ofSeconds(30)),
+						.execute(LockRequest.of("k").withWaitTime(Duration.ofHours(1)),
 								(lease) -> bodies.incrementAndGet());
 				}
 				catch (LockNotAcquiredException ex) {
@@ -160,10 +161,8 @@ class StoreFailureTests {
 			});
 			waiter.start();
 			await().until(() -> waiter.getState() == Thread.State.WAITING);
-			long start = System.nanoTime();
 			waiter.interrupt();
-			waiter.join();
-			assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(15));
+			waiter.assertSucceeds();
 			assertThat(failure.get()).isNotNull();
 			assertThat(flag.get()).isTrue();
 			assertThat(bodies).hasValue(0);

@@ -24,6 +24,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -36,7 +37,8 @@ import static org.awaitility.Awaitility.await;
 /** Callers of one process that want the same lock. */
 class LockQueueTests {
 
-	private static final Duration LONG = Duration.ofSeconds(30);
+	/** Longer than a test waits, so that no caller leaves the queue by itself. */
+	private static final Duration LONG = Duration.ofMinutes(3);
 
 	private static final LockRequest FENCED = LockRequest.of("k").withMode(LockMode.CORRECTNESS);
 
@@ -44,7 +46,7 @@ class LockQueueTests {
 
 	private final ControlledBackend backend = new ControlledBackend(this.store);
 
-	private final List<Thread> threads = new ArrayList<>();
+	private final List<CheckedThread> threads = new ArrayList<>();
 
 	private LockTemplate template = template(new HandOverLimits(true, 1000, LONG));
 
@@ -57,10 +59,8 @@ class LockQueueTests {
 	}
 
 	@AfterEach
-	void nothingIsLeftBehind() throws InterruptedException {
-		for (Thread thread : this.threads) {
-			thread.join();
-		}
+	void nothingIsLeftBehind() {
+		this.threads.forEach(CheckedThread::assertSucceeds);
 		// A request without an answer is withdrawn on another thread
 		await().until(this.template::isIdle);
 		this.template.close();
@@ -217,7 +217,8 @@ class LockQueueTests {
 	void answerThatComesAfterTheWaitTimeIsGivenBackBeforeTheTurnPassesOn() {
 		this.backend.handOverAnswers = new CompletableFuture<>();
 		LockRequest impatient = FENCED.withWaitTime(Duration.ofMillis(300));
-		while (this.backend.handOvers.get() == 0) {
+		for (int round = 0; this.backend.handOvers.get() == 0; round++) {
+			assertThat(round).as("rounds without a hand-over").isLessThan(100);
 			LockLease held = this.template.acquire(FENCED);
 			Thread next = start(() -> assertThatExceptionOfType(LockNotAcquiredException.class)
 				.isThrownBy(() -> this.template.execute(impatient, (lease) -> null)));
@@ -405,7 +406,7 @@ class LockQueueTests {
 	}
 
 	private Thread start(Runnable task) {
-		Thread thread = new Thread(task);
+		CheckedThread thread = new CheckedThread(task);
 		this.threads.add(thread);
 		thread.start();
 		return thread;

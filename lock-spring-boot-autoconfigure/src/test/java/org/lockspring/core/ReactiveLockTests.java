@@ -242,11 +242,12 @@ class ReactiveLockTests {
 	void waiterThatIsCancelledLeavesTheLineAtOnce(CapturedOutput output) {
 		Disposable holder = hold("cancelled");
 		List<Throwable> failures = new CopyOnWriteArrayList<>();
-		Disposable first = waiting("cancelled", LONG, failures::add);
-		Disposable second = waiting("cancelled", LONG, failures::add);
-		await().until(() -> !this.template.isIdle());
+		Disposable first = waiting("cancelled", Duration.ofHours(1), failures::add);
+		Disposable second = waiting("cancelled", Duration.ofHours(1), failures::add);
+		await().until(() -> this.template.locks().size() == 3);
 		first.dispose();
 		second.dispose();
+		await().until(() -> this.template.locks().size() == 1);
 		holder.dispose();
 		await().until(this.template::isIdle);
 		assertThat(failures).isEmpty();

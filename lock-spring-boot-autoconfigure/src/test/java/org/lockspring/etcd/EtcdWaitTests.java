@@ -16,6 +16,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.UsesServer;
@@ -146,7 +147,7 @@ class EtcdWaitTests {
 	void interruptedWaitersLeaveNothing() throws Exception {
 		LockLease held = this.here.template.acquire(request());
 		for (int i = 0; i < 50; i++) {
-			Thread waiter = new Thread(() -> {
+			CheckedThread waiter = new CheckedThread(() -> {
 				try {
 					this.there.template.acquire(request());
 				}
@@ -157,7 +158,7 @@ class EtcdWaitTests {
 			waiter.start();
 			Thread.sleep(i % 10);
 			waiter.interrupt();
-			waiter.join();
+			waiter.assertSucceeds();
 		}
 		held.close();
 		await().until(() -> this.server.leases() == 0);

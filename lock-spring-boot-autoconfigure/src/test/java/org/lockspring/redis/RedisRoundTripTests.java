@@ -13,6 +13,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -40,23 +41,21 @@ class RedisRoundTripTests {
 	@ParameterizedTest
 	@Tag("slow")
 	@CsvSource({ "EFFICIENCY, 0.3", "CORRECTNESS, 1.1" })
-	void sixteenThreadsOfOneProcessThatWantOneLockPassItOn(LockMode mode, double most) throws InterruptedException {
+	void sixteenThreadsOfOneProcessThatWantOneLockPassItOn(LockMode mode, double most) {
 		LockRequest request = LockRequest.of("k").withMode(mode).withWaitTime(Duration.ofMinutes(1));
 		this.template.execute(request, (lease) -> null);
 		await().until(() -> Long.valueOf(0).equals(this.server.command("EXISTS", "app:{k}")));
 		this.server.command("CONFIG", "RESETSTAT");
-		List<Thread> threads = new ArrayList<>();
+		List<CheckedThread> threads = new ArrayList<>();
 		for (int i = 0; i < 16; i++) {
-			threads.add(new Thread(() -> {
+			threads.add(new CheckedThread(() -> {
 				for (int round = 0; round < 500; round++) {
 					this.template.execute(request, (lease) -> null);
 				}
 			}));
 		}
 		threads.forEach(Thread::start);
-		for (Thread thread : threads) {
-			thread.join();
-		}
+		threads.forEach(CheckedThread::assertSucceeds);
 		// Scripts use SET too
 		double commands = ((mode == LockMode.EFFICIENCY) ? calls("set") : 0) + calls("evalsha") + calls("eval")
 				+ calls("subscribe") + calls("unsubscribe");

@@ -19,6 +19,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -65,12 +66,12 @@ class WrappedBackendTests {
 	}
 
 	@Test
-	void lockIsHandedOverToTheNextThread() throws InterruptedException {
+	void lockIsHandedOverToTheNextThread() {
 		LockLease held = this.template.acquire(REQUEST);
-		Thread waiting = waiter();
+		CheckedThread waiting = waiter();
 		await().until(() -> this.template.locks().size() == 2);
 		held.close();
-		waiting.join();
+		waiting.assertSucceeds();
 		assertThat(this.called).contains("handOver");
 	}
 
@@ -79,10 +80,10 @@ class WrappedBackendTests {
 		try (RedisDriver.Process other = RedisDriver.LETTUCE.process(this.server.port())) {
 			LockTemplate there = new LockTemplate(other.backend(), LongTtl.settings("app"));
 			LockLease held = there.acquire(REQUEST);
-			Thread waiting = waiter();
+			CheckedThread waiting = waiter();
 			await().until(() -> this.called.contains("onRelease"));
 			held.close();
-			waiting.join();
+			waiting.assertSucceeds();
 			there.close();
 		}
 	}
@@ -99,8 +100,8 @@ class WrappedBackendTests {
 		leases.forEach(LockLease::close);
 	}
 
-	private Thread waiter() {
-		Thread thread = new Thread(() -> this.template.execute(REQUEST, (lease) -> null));
+	private CheckedThread waiter() {
+		CheckedThread thread = new CheckedThread(() -> this.template.execute(REQUEST, (lease) -> null));
 		thread.start();
 		return thread;
 	}

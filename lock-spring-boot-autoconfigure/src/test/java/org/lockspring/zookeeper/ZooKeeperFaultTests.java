@@ -32,6 +32,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -291,12 +292,12 @@ class ZooKeeperFaultTests {
 	void interruptedWaitersAndManyKeysLeaveNothing() throws Exception {
 		LockLease held = this.direct.template.acquire("k");
 		for (int i = 0; i < 50; i++) {
-			Thread waiter = new Thread(() -> assertThatExceptionOfType(LockNotAcquiredException.class)
+			CheckedThread waiter = new CheckedThread(() -> assertThatExceptionOfType(LockNotAcquiredException.class)
 				.isThrownBy(() -> this.process.template.acquire(LockRequest.of("k").withWaitTime(LONG))));
 			waiter.start();
 			Thread.sleep(i % 10);
 			waiter.interrupt();
-			waiter.join();
+			waiter.assertSucceeds();
 		}
 		held.close();
 		for (int i = 0; i < 200; i++) {
