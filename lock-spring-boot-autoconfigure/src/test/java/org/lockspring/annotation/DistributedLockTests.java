@@ -18,8 +18,12 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockOperations;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.CheckedThread;
+import org.lockspring.testing.LongTtl;
 
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
@@ -139,28 +143,28 @@ class DistributedLockTests {
 	@Test
 	void waitTimeBoundsTheWait() {
 		this.backend.holdElsewhere("busy");
-		assertWithoutStall(() -> {
-			long start = System.nanoTime();
-			assertBusy(() -> this.jobs.waiting());
-			assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(Duration.ofMillis(500),
-					Duration.ofSeconds(1));
-			assertThat(this.backend.attempts).hasSizeGreaterThan(1);
-		});
+		long start = System.nanoTime();
+		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(this.jobs::waiting)
+			.withMessageContaining("within 500 ms");
+		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(500));
 	}
 
 	@Test
 	void oneWaitTimeCoversAllLocksOfAnAnnotation() {
-		this.backend.holdElsewhere("b");
-		assertWithoutStall(() -> {
-			this.backend.holdElsewhere("a", Duration.ofMillis(300));
-			long start = System.nanoTime();
-			assertBusy(() -> this.jobs.severalWaiting(List.of("b", "a")));
-			// The first lock is free after 300 ms, the second never
-			assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(Duration.ofMillis(500),
-					Duration.ofMillis(799));
-			assertThat(this.backend.acquired()).containsExactly("a");
-			assertThat(this.backend.isFree("a")).isTrue();
-		});
+		LockEntry a = this.backend.holdElsewhere("a", LongTtl.VALUE);
+		LockEntry b = this.backend.holdElsewhere("b", LongTtl.VALUE);
+		CheckedThread caller = new CheckedThread(() -> this.jobs.severalWaiting(List.of("b", "a")));
+		caller.start();
+		LocalLock first = awaitWaiter("a");
+		a.release();
+		LocalLock second = awaitWaiter("b");
+		// The wait time for the second lock is what the first one has left of it
+		assertThat(second.elapsed().plus(second.remaining()))
+			.isLessThanOrEqualTo(Duration.ofMinutes(3).minus(first.elapsed()));
+		assertThat(this.backend.acquired()).containsExactly("a");
+		assertThat(this.backend.isFree("a")).isTrue();
+		b.release();
+		caller.assertSucceeds();
 	}
 
 	@Test
@@ -236,15 +240,16 @@ class DistributedLockTests {
 		});
 	}
 
-	/**
-	 * Repeat a measurement that fails. A machine that stands still spoils it once, and a
-	 * fault does so each time.
-	 */
-	private void assertWithoutStall(Runnable measurement) {
-		await().pollDelay(Duration.ZERO).untilAsserted(() -> {
-			this.backend.clear();
-			measurement.run();
-		});
+	/** Return the caller that has waited for a lock for a while, and still has time. */
+	private LocalLock awaitWaiter(String key) {
+		LockTemplate template = this.context.getBean(LockTemplate.class);
+		return await()
+			.until(() -> template.locks()
+				.stream()
+				.filter((lock) -> lock.key().equals(key) && lock.elapsed().toMillis() > 100
+						&& !lock.remaining().isZero())
+				.findAny(), Optional::isPresent)
+			.orElseThrow();
 	}
 
 	private static void assertBusy(ThrowingCallable call) {
@@ -371,7 +376,7 @@ class DistributedLockTests {
 			this.runs++;
 		}
 
-		@DistributedLock(key = "#keys", waitTime = "500ms")
+		@DistributedLock(key = "#keys", waitTime = "3m")
 		public void severalWaiting(List<String> keys) {
 			this.runs++;
 		}

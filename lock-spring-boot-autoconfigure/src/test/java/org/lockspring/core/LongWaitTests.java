@@ -15,6 +15,7 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.core.LockLine.Effect;
 import org.lockspring.core.LockLine.Event;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -33,6 +34,8 @@ class LongWaitTests {
 
 	private final List<LockHolder> holders = new ArrayList<>();
 
+	private int requests;
+
 	@Test
 	void longWaitIsReportedOnceAMinute() {
 		String owner = new Owners("orders@host-3 (pid 17)").get();
@@ -48,6 +51,21 @@ class LongWaitTests {
 			assertThat(holder.since()).isBetween(Instant.now().minusSeconds(60), Instant.now());
 			assertThat(holder.remaining()).isBetween(Duration.ofSeconds(19), Duration.ofSeconds(20));
 		});
+	}
+
+	@Test
+	void waiterWhoseSignalsGetLostAsksEverySecond() {
+		String owner = new Owners("orders").get();
+		Caller caller = new Caller(LockRequest.of("k").withTtl(LongTtl.VALUE).withWaitTime(Duration.ofHours(1)));
+		handle(new Event.Enter(caller), 0, owner);
+		handle(new Event.Signal(), 0, owner);
+		for (int second = 1; second <= 60; second++) {
+			int before = this.requests;
+			while (this.line.next() <= second * SECOND) {
+				handle(new Event.Tick(), this.line.next(), owner);
+			}
+			assertThat(this.requests).as("requests after %d s", second).isGreaterThan(before);
+		}
 	}
 
 	@Test
@@ -75,6 +93,7 @@ class LongWaitTests {
 	private void handle(Event event, long now, String owner) {
 		for (Effect effect : this.line.on(event, now)) {
 			if (effect instanceof Effect.Acquire acquire) {
+				this.requests++;
 				handle(new Event.Answered(acquire.attempt(), new Acquisition.Busy(Duration.ofSeconds(20), owner), null,
 						now), now, owner);
 			}

@@ -2,7 +2,6 @@ package org.lockspring.redis;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -98,21 +97,14 @@ class RedisWaitTests {
 
 	@ParameterizedTest
 	@EnumSource
-	void waiterWhoseSubscriptionWasKilledHasTheLockWithinASecond(RedisDriver driver) {
+	void waiterWhoseSubscriptionWasKilledGetsTheLock(RedisDriver driver) {
 		LockTemplate here = template(process(driver).backend());
 		RedisDriver.Process other = process(driver);
-		List<Duration> waits = new ArrayList<>();
-		for (int i = 0; i < 3; i++) {
-			LockLease held = here.acquire(request(LockMode.CORRECTNESS));
-			CompletableFuture<Void> waiting = waiter(template(other.backend()), LockMode.CORRECTNESS);
-			await().until(() -> Long.valueOf(1).equals(this.server.command("CLIENT", "KILL", "TYPE", "pubsub")));
-			held.close();
-			long start = System.nanoTime();
-			waiting.join();
-			waits.add(Duration.ofNanos(System.nanoTime() - start));
-		}
-		// The machine may have stood still, but not each time
-		assertThat(Collections.min(waits)).isLessThan(Duration.ofSeconds(1));
+		LockLease held = here.acquire(request(LockMode.CORRECTNESS));
+		CompletableFuture<Void> waiting = waiter(template(other.backend()), LockMode.CORRECTNESS);
+		await().until(() -> Long.valueOf(1).equals(this.server.command("CLIENT", "KILL", "TYPE", "pubsub")));
+		held.close();
+		waiting.join();
 	}
 
 	@Test

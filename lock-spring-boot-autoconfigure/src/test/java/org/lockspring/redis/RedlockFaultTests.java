@@ -1,9 +1,6 @@
 package org.lockspring.redis;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +18,7 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -54,8 +52,12 @@ class RedlockFaultTests {
 	@BeforeEach
 	void start() {
 		this.servers = RedisServers.start(3);
+		connect(NODE_TIMEOUT);
+	}
+
+	private void connect(Duration nodeTimeout) {
 		RedlockSettings settings = Redlocks.settings(this.servers.proxyUris(), true);
-		this.backend = new RedlockBackend(Redlocks.withNodeTimeout(settings, NODE_TIMEOUT), null);
+		this.backend = new RedlockBackend(Redlocks.withNodeTimeout(settings, nodeTimeout), null);
 		await().ignoreExceptions().untilAsserted(() -> {
 			TestedEntry lease = acquire(LockMode.CORRECTNESS);
 			// A quorum is enough for the lock, but the tests need a connection to each
@@ -75,17 +77,17 @@ class RedlockFaultTests {
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void stoppedServerDoesNotSlowAndIsReleasedWhenItGoesOn(LockMode mode) {
+		this.backend.close();
+		// A request that waited for the stopped server would outlast the test
+		connect(Duration.ofHours(1));
 		this.servers.server(0).pause();
-		List<Duration> times = new ArrayList<>();
-		for (int i = 0; i < 3; i++) {
-			long begin = System.nanoTime();
+		CheckedThread holder = new CheckedThread(() -> {
 			TestedEntry lease = acquire(mode);
-			times.add(Duration.ofNanos(System.nanoTime() - begin));
 			assertThat(lease.renew(TTL)).isEqualTo(Ownership.HELD);
-			assertThat(lease.release()).succeedsWithin(TTL).isEqualTo(Ownership.HELD);
-		}
-		// The machine may have been slow, but not each time
-		assertThat(Collections.min(times)).isLessThan(NODE_TIMEOUT);
+			assertThat(lease.release().join()).isEqualTo(Ownership.HELD);
+		});
+		holder.start();
+		holder.assertSucceeds();
 		this.servers.server(0).resume();
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).isEmpty());
 	}
