@@ -3,33 +3,35 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
 /**
- * One of several programs whose threads all want one lock. They count while all of them
- * compete: in a window of the monotonic clock, which is one clock on one machine.
+ * One of several programs whose threads all want one lock. It counts its turns: how often
+ * it gets the lock after another program.
  */
 final class FairnessWorker {
 
-	static final String READY = "test:ready";
+	static final String READY = "READY";
 
-	static final String WINDOW = "test:window";
+	static final String DONE = "DONE";
+
+	static final String STOP = "test:stop";
 
 	static final String INSIDE = "test:inside";
 
 	static final String OVERLAPS = "test:overlaps";
 
-	static final String COUNTS = "test:counts";
+	static final String TURNS = "test:turns";
+
+	private static final String LAST = "test:last";
 
 	private static final int THREADS = 8;
-
-	private static final long MARGIN = Duration.ofMillis(500).toNanos();
 
 	private final StringRedisTemplate redis;
 
@@ -37,11 +39,9 @@ final class FairnessWorker {
 
 	private final LockRequest request;
 
-	private final AtomicLong count = new AtomicLong();
+	private final String id = String.valueOf(ProcessHandle.current().pid());
 
-	private volatile long start = Long.MAX_VALUE;
-
-	private volatile long end = Long.MAX_VALUE;
+	private volatile boolean stopped;
 
 	private FairnessWorker(RedisDriver.Process process, LockMode mode) {
 		this.redis = new StringRedisTemplate(process.connections());
@@ -56,37 +56,30 @@ final class FairnessWorker {
 	}
 
 	private void run() throws InterruptedException {
-		List<Thread> threads = new ArrayList<>();
+		List<CheckedThread> threads = new ArrayList<>();
 		for (int i = 0; i < THREADS; i++) {
-			threads.add(new Thread(this::compete));
+			threads.add(new CheckedThread(this::compete));
 		}
 		threads.forEach(Thread::start);
-		this.redis.opsForValue().increment(READY);
-		String window = null;
-		while (window == null) {
+		System.out.println(READY);
+		while (!this.redis.hasKey(STOP)) {
 			Thread.sleep(10);
-			window = this.redis.opsForValue().get(WINDOW);
 		}
-		this.start = Long.parseLong(window.split(" ")[0]);
-		this.end = Long.parseLong(window.split(" ")[1]);
-		for (Thread thread : threads) {
-			thread.join();
-		}
+		this.stopped = true;
+		threads.forEach(CheckedThread::assertSucceeds);
 		this.template.close();
-		this.redis.opsForList().rightPush(COUNTS, this.count.toString());
+		System.out.println(DONE);
 	}
 
-	/** Goes on after the window, so that nobody is alone before it ends. */
 	private void compete() {
-		while (System.nanoTime() - this.end < MARGIN) {
+		while (!this.stopped) {
 			this.template.execute(this.request, (lease) -> {
 				Long inside = this.redis.opsForValue().increment(INSIDE);
 				if (inside == null || inside != 1) {
 					this.redis.opsForValue().increment(OVERLAPS);
 				}
-				long now = System.nanoTime();
-				if (now - this.start >= 0 && now - this.end < 0) {
-					this.count.incrementAndGet();
+				if (!this.id.equals(this.redis.opsForValue().getAndSet(LAST, this.id))) {
+					this.redis.opsForHash().increment(TURNS, this.id, 1);
 				}
 				return this.redis.opsForValue().decrement(INSIDE);
 			});
