@@ -7,7 +7,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Acquisition;
@@ -28,6 +29,10 @@ final class DefectiveBackend implements LockBackend {
 	private final Defect defect;
 
 	private final Map<String, Entry> entries = new HashMap<>();
+
+	private final CountDownLatch checked = new CountDownLatch(2);
+
+	private final CountDownLatch taken = new CountDownLatch(2);
 
 	private long counter;
 
@@ -62,11 +67,27 @@ final class DefectiveBackend implements LockBackend {
 					return new Acquisition.Busy(null, null);
 				}
 			}
-			// Others check meanwhile, also where there are fewer processors than threads
-			LockSupport.parkNanos(100_000);
+			meet(this.checked);
 		}
+		Acquisition acquisition;
 		synchronized (this) {
-			return take(attempt, key(attempt));
+			acquisition = take(attempt, key(attempt));
+		}
+		if (is(Defect.CHECKS_THEN_ACTS) || is(Defect.GRANTS_TO_ALL)) {
+			meet(this.taken);
+		}
+		return acquisition;
+	}
+
+	/** Let the first caller wait for a second one, so that their race needs no luck. */
+	private static void meet(CountDownLatch callers) {
+		callers.countDown();
+		try {
+			// A contract without a second caller goes on, and misses the defect
+			boolean unused = callers.await(1, TimeUnit.MINUTES);
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
 		}
 	}
 
@@ -79,7 +100,7 @@ final class DefectiveBackend implements LockBackend {
 					is(Defect.NAMES_THE_ASKER) ? attempt.owner() : held.owner);
 		}
 		Entry entry = new Entry(attempt.owner(), token(attempt, held, again));
-		entry.setTtl(is(Defect.EXPIRES_EARLY) ? attempt.ttl().dividedBy(2) : attempt.ttl());
+		entry.setTtl(is(Defect.EXPIRES_EARLY) ? attempt.ttl().dividedBy(1000) : attempt.ttl());
 		this.entries.put(key, entry);
 		return new Acquisition.Granted(new Lease(key, entry));
 	}
@@ -126,7 +147,8 @@ final class DefectiveBackend implements LockBackend {
 			.filter((entry) -> entry.getValue().isLive() || is(Defect.LISTS_ENDED_LOCKS))
 			.limit(limit)
 			.map((entry) -> new StoredLock(entry.getKey(), entry.getValue().owner,
-					(entry.getValue().token != null) ? entry.getValue().token.value() : null, null))
+					(entry.getValue().token != null) ? entry.getValue().token.value() : null,
+					Duration.ofNanos(entry.getValue().until - System.nanoTime())))
 			.toList();
 	}
 

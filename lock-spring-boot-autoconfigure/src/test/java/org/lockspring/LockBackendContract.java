@@ -279,7 +279,12 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	void lostLeaseDoesNotTouchTheEntryOfTheNextHolder(LockMode mode) {
 		TestedEntry lost = acquire(attempt(mode, shortTtl()));
 		TestedEntry next = acquireWhenFree(attempt(mode, LONG));
-		assertThat(lost.renew(LONG)).isEqualTo(Ownership.TAKEN);
+		assertThat(lost.renew(LONG.dividedBy(4))).isEqualTo(Ownership.TAKEN);
+		assertThat(backend().find(attempt(mode, LONG).name())).isNotNull().satisfies((entry) -> {
+			if (entry.remaining() != null) {
+				assertThat(entry.remaining()).isGreaterThan(LONG.dividedBy(2));
+			}
+		});
 		assertThat(release(lost)).isEqualTo(Ownership.TAKEN);
 		assertStillHeld(next);
 		assertThat(next.renew(shortTtl())).isEqualTo(Ownership.HELD);

@@ -55,10 +55,6 @@ class LockBackendContractTests {
 	void everyDefectIsFound(Defect defect) {
 		DefectiveContract.defect = defect;
 		TestExecutionSummary summary = run(defect);
-		for (int again = 0; again < 2 && defect != Defect.NONE && summary.getFailures().isEmpty(); again++) {
-			// Some defects show for milliseconds, in which the machine can stand still
-			summary = run(defect);
-		}
 		StringWriter failures = new StringWriter();
 		summary.printFailuresTo(new PrintWriter(failures, true));
 		assertThat(summary.getTestsFoundCount()).isPositive();
@@ -114,6 +110,12 @@ class LockBackendContractTests {
 		@Override
 		protected LockBackend backend() {
 			return this.backend;
+		}
+
+		/** No pause of the machine may hide that an entry expires early. */
+		@Override
+		protected Duration shortTtl() {
+			return (defect == Defect.EXPIRES_EARLY) ? Duration.ofMinutes(1) : super.shortTtl();
 		}
 
 		@Override
