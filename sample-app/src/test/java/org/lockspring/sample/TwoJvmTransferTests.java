@@ -127,11 +127,6 @@ class TwoJvmTransferTests {
 	@Tag("slow")
 	void loseUpdatesInEfficiency() throws Exception {
 		Outcome outcome = run(backends().get(0), LockMode.EFFICIENCY, 0, 8);
-		for (int again = 0; again < 3 && balances().equals(balancesByTransfers()); again++) {
-			// The other process got no processor while this one was stopped
-			createAccounts();
-			outcome = run(backends().get(0), LockMode.EFFICIENCY, 0, 8);
-		}
 		assertThat(outcome.failed()).isEmpty();
 		assertThat(balances()).as("balances").isNotEqualTo(balancesByTransfers());
 		assertThatWhatWasToldIsWritten(outcome);
@@ -148,7 +143,7 @@ class TwoJvmTransferTests {
 			running.start();
 			int stops = 0;
 			while (stops < minStops || stopped.made().size() + running.made().size() < minTransfers
-					|| (mode == LockMode.CORRECTNESS && !hasLeftStaleHolder(stopped))
+					|| !((mode == LockMode.CORRECTNESS) ? hasLeftStaleHolder(stopped) : hasLostUpdate())
 					|| since(start).compareTo(DURATION) < 0) {
 				assertThat(since(start)).isLessThan(DURATION.plus(PATIENCE));
 				ThreadLocalRandom random = ThreadLocalRandom.current();
@@ -177,6 +172,10 @@ class TwoJvmTransferTests {
 	/** The other process needs a processor to overtake the one that is stopped. */
 	private static boolean hasLeftStaleHolder(LedgerJvm stopped) {
 		return stopped.refused().containsKey(StaleFencingTokenException.class.getSimpleName());
+	}
+
+	private boolean hasLostUpdate() {
+		return balances().values().stream().mapToLong(Long::longValue).sum() != ACCOUNTS * BALANCE;
 	}
 
 	private static Duration since(long start) {
