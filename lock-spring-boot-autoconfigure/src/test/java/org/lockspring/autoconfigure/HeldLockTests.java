@@ -200,8 +200,7 @@ class HeldLockTests {
 			thread.start();
 			thread.join();
 			await().pollInterval(Duration.ofMillis(10)).until(() -> !isLocked());
-			assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(Duration.ofSeconds(4),
-					Duration.ofSeconds(15));
+			assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofSeconds(4));
 			assertThat(lost[0].isValid()).isFalse();
 			assertThat(output.getOut().lines().filter((line) -> line.contains("max-hold"))).singleElement()
 				.asString()

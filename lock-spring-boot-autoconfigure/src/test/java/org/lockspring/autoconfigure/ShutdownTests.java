@@ -124,11 +124,10 @@ class ShutdownTests {
 		try (TestJvm program = start("many", "lettuce")) {
 			program.awaitOutput("IN BODY");
 			program.kill();
-			long killed = System.nanoTime();
 			assertThat(locks()).hasSize(20)
-				.allSatisfy((name) -> assertThat((Long) this.server.command("PTTL", name)).isNotEqualTo(-1L));
+				.allSatisfy((name) -> assertThat((Long) this.server.command("PTTL", name)).isNotEqualTo(-1L)
+					.isLessThanOrEqualTo(5000L));
 			await().until(() -> locks().isEmpty());
-			assertThat(Duration.ofNanos(System.nanoTime() - killed)).isLessThan(Duration.ofSeconds(15));
 		}
 	}
 

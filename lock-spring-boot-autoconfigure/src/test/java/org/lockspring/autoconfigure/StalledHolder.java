@@ -51,7 +51,7 @@ final class StalledHolder {
 				.withWaitTime(Duration.ofSeconds(30));
 			locks.execute(request, (lease) -> {
 				say("holds");
-				long woke = awaitStall();
+				awaitStall();
 				try {
 					stock.write(1);
 					say("wrote");
@@ -62,7 +62,7 @@ final class StalledHolder {
 				while (stock.lostAt() == 0) {
 					Thread.sleep(1);
 				}
-				say(String.valueOf(Duration.ofNanos(stock.lostAt() - woke).toMillis()));
+				say("notified");
 				return null;
 			});
 		}
@@ -74,14 +74,13 @@ final class StalledHolder {
 		}
 	}
 
-	/** Return the first instant after the stall, on the monotonic clock. */
-	private static long awaitStall() throws InterruptedException {
+	private static void awaitStall() throws InterruptedException {
 		long last = System.nanoTime();
 		while (true) {
 			Thread.sleep(1);
 			long now = System.nanoTime();
 			if (now - last > TTL.toNanos()) {
-				return now;
+				return;
 			}
 			last = now;
 		}

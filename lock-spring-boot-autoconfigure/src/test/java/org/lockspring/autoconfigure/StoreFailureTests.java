@@ -190,8 +190,10 @@ class StoreFailureTests {
 					return Duration.ofNanos(System.nanoTime() - start);
 				}));
 			}
+			// Callers that waited one after the other would need 200 s
+			await().until(() -> ends.stream().allMatch(Future::isDone));
 			for (Future<Duration> end : ends) {
-				assertThat(end.get()).isBetween(Duration.ofMillis(waitTime), Duration.ofMillis(waitTime + 5000));
+				assertThat(end.get()).isGreaterThanOrEqualTo(Duration.ofMillis(waitTime));
 			}
 			callers.shutdown();
 			assertThat(held.isValid()).isTrue();

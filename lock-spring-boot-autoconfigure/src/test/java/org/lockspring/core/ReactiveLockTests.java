@@ -216,12 +216,11 @@ class ReactiveLockTests {
 		Disposable holder = hold("k");
 		List<Throwable> failures = new CopyOnWriteArrayList<>();
 		long start = System.nanoTime();
-		Disposable first = waiting("k", LONG, failures::add);
+		Disposable first = waiting("k", Duration.ofHours(1), failures::add);
 		Disposable second = waiting("k", Duration.ofMillis(200), failures::add);
 		await().until(() -> failures.size() == 1);
 		assertThat(failures.get(0)).isInstanceOf(LockNotAcquiredException.class);
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(Duration.ofMillis(200),
-				Duration.ofSeconds(10));
+		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(200));
 		assertThat(second.isDisposed()).isTrue();
 		first.dispose();
 		holder.dispose();

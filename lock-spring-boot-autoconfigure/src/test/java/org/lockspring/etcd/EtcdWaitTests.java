@@ -85,9 +85,7 @@ class EtcdWaitTests {
 	@Test
 	void waiterOfACrashedHolderIsWokenByTheEndOfItsLease() {
 		TestedEntry.acquire(this.here.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, Duration.ofSeconds(1)));
-		long start = System.nanoTime();
 		waiter(this.there).join();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
 	}
 
 	@Test

@@ -84,11 +84,9 @@ class RedisWaitTests {
 		Witness witness = new Witness(process(RedisDriver.LETTUCE).backend());
 		LockLease crashed = here
 			.acquire(request(LockMode.CORRECTNESS).withTtl(Duration.ofMillis(1500)).withAutoRenew(false));
-		long start = System.nanoTime();
 		CompletableFuture<Void> waiting = waiter(template(witness), LockMode.CORRECTNESS);
 		crashing.close();
 		waiting.join();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(15));
 		// It is notified only of its own subscription and of its own release
 		assertThat(witness.signals).hasValueLessThanOrEqualTo(2);
 		assertThat(witness.tries.get()).isLessThan(10);

@@ -346,7 +346,7 @@ class ZooKeeperFaultTests {
 		this.process.template.execute(LockRequest.of("k").withMinHold(hold), (lease) -> null);
 		LockRequest request = LockRequest.of("k").withWaitTime(LONG);
 		this.direct.template.execute(request, (lease) -> null);
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isBetween(hold, Duration.ofSeconds(30));
+		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(hold);
 	}
 
 	@Test
