@@ -18,6 +18,8 @@ final class CommandMonitor implements AutoCloseable {
 
 	private final AtomicInteger requests = new AtomicInteger();
 
+	private final AtomicInteger echoes = new AtomicInteger();
+
 	private CommandMonitor(Socket socket) {
 		this.socket = socket;
 	}
@@ -44,8 +46,11 @@ final class CommandMonitor implements AutoCloseable {
 		try {
 			for (String line = lines.readLine(); line != null; line = lines.readLine()) {
 				boolean ofScript = line.contains(" lua] ");
-				boolean ofOurs = line.contains("\"INFO\"") || line.contains("\"CONFIG\"");
-				if (!ofScript && !ofOurs) {
+				boolean ofOurs = line.contains("\"INFO\"") || line.contains("\"CONFIG\"") || line.contains("\"KEYS\"");
+				if (line.contains("\"ECHO\"")) {
+					this.echoes.incrementAndGet();
+				}
+				else if (!ofScript && !ofOurs) {
 					this.requests.incrementAndGet();
 				}
 			}
@@ -53,6 +58,11 @@ final class CommandMonitor implements AutoCloseable {
 		catch (IOException ex) {
 			// Closed
 		}
+	}
+
+	/** Once an {@code ECHO} is counted, so is every request before it. */
+	int echoes() {
+		return this.echoes.get();
 	}
 
 	int requests() {

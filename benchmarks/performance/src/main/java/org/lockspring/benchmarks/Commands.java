@@ -27,9 +27,8 @@ final class Commands implements Workload {
 	public void run(Session session) throws Exception {
 		for (Contestants kind : session.among(List.of(Contestants.values()))) {
 			CommandCount expected = OURS.get(kind);
-			CommandCount count = (expected != null) ? CommandCount.of(kind, session.redis(), expected)
-					: CommandCount.of(kind, session.redis());
-			if (expected != null && !count.equals(expected)) {
+			CommandCount count = CommandCount.of(kind, session.redis());
+			if (expected != null && !count.hasCommandsOf(expected)) {
 				throw new IllegalStateException("%s: %s instead of %s".formatted(kind, count, expected));
 			}
 			session.results().add(id(), kind.title(), "requests", "per pair", count.requests());
