@@ -17,7 +17,6 @@ import org.lockspring.faults.matrix.Backend;
 import org.lockspring.faults.matrix.Cell;
 import org.lockspring.faults.matrix.Expectations;
 import org.lockspring.faults.matrix.Kind;
-import org.lockspring.faults.matrix.Matrix;
 import org.lockspring.faults.nemesis.Nemesis;
 import org.lockspring.faults.nemesis.Schedule;
 
@@ -39,10 +38,14 @@ record Plan(List<Cell> cells, Duration length, boolean isSelection) {
 	private static final Duration START_OF_A_STORE = Duration.ofSeconds(8);
 
 	static Plan of(Settings settings) {
-		List<Cell> all = Matrix.cells().stream().filter((cell) -> settings.wants(cell.name())).toList();
+		List<Cell> all = RunFilter.matching(settings.only());
 		Duration length = length(settings.duration(), all);
 		if (length.compareTo(SHORTEST) >= 0) {
 			return new Plan(byStore(all), length, false);
+		}
+		if (!settings.only().isBlank()) {
+			// A selection could drop the very runs that were asked for
+			return new Plan(byStore(all), SHORTEST, false);
 		}
 		List<Cell> selection = select(all, new Random(settings.seed()));
 		Duration longer = length(settings.duration(), selection);

@@ -3,7 +3,6 @@ package org.lockspring.faults;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.Arrays;
 
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.util.StringUtils;
@@ -26,11 +25,6 @@ record Settings(Duration duration, long seed, String only, Path directory) {
 				StringUtils.hasText(seed) ? Long.parseLong(seed) : System.nanoTime() % 1_000_000,
 				System.getProperty("faults.only", ""),
 				Path.of(System.getProperty("faults.directory", "target/faults")));
-	}
-
-	boolean wants(String cell) {
-		return this.only.isBlank()
-				|| Arrays.stream(this.only.split(",")).anyMatch((start) -> cell.startsWith(start.trim()));
 	}
 
 	String command() {
