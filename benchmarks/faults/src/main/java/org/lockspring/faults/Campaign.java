@@ -4,19 +4,18 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.faults.history.History;
 import org.lockspring.faults.history.Operation;
 import org.lockspring.faults.matrix.Backend;
 import org.lockspring.faults.matrix.Cell;
-import org.lockspring.faults.matrix.Kind;
+import org.lockspring.faults.matrix.Matrix;
 import org.lockspring.faults.matrix.Result;
 import org.lockspring.faults.nemesis.Schedule;
 import org.lockspring.faults.report.Tables;
@@ -31,72 +30,67 @@ import org.lockspring.redis.RedlockWithoutSecondRound;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.util.FileSystemUtils;
+import org.springframework.util.function.ThrowingConsumer;
 
 /**
- * Runs the whole matrix, and ends with one line that sums it up. Exits with 1 if a
- * promise was broken, or a control was not caught.
+ * Runs as much of the matrix as the budget allows, and ends with one line that sums it
+ * up. Exits with 1 if a promise was broken, a control was not caught, or nothing was
+ * checked.
  */
 final class Campaign {
-
-	/** A mistake that needs luck to be seen gets as many chances. */
-	private static final int CHANCES = 40;
 
 	private final Settings settings;
 
 	private final Plan plan;
 
-	private final List<Result> results = new ArrayList<>();
+	private final Budget budget;
+
+	private final Progress progress;
 
 	/** How Redlock breaks without its second round. */
-	private @Nullable String model;
+	private volatile @Nullable String model;
 
 	private Campaign(Settings settings) {
 		this.settings = settings;
 		this.plan = Plan.of(settings);
+		this.budget = new Budget(settings.duration(), System::nanoTime);
+		this.progress = new Progress(this.plan.cells());
 	}
 
 	public static void main(String[] args) throws Exception {
 		// The clients of the campaign itself tell every connection that a fault cuts
 		LoggingSystem.get(Campaign.class.getClassLoader()).setLogLevel(LoggingSystem.ROOT_LOGGER_NAME, LogLevel.OFF);
 		Settings settings = Settings.read();
+		Campaign campaign = new Campaign(settings);
 		FileSystemUtils.deleteRecursively(settings.directory());
 		Files.createDirectories(settings.directory());
-		Campaign campaign = new Campaign(settings);
 		boolean complete = false;
 		try {
-			campaign.run();
+			campaign.budget.enforce(campaign::run);
 			complete = true;
 		}
-		catch (Exception ex) {
+		catch (ExecutionException | TimeoutException ex) {
 			ex.printStackTrace(System.out);
 		}
-		String tables = new Tables(campaign.results, campaign.model).toString();
+		Summary summary = new Summary(campaign.progress, campaign.model != null, complete);
+		String tables = new Tables(campaign.progress.results(), campaign.model) + "\n" + summary.gaps();
 		Files.writeString(settings.directory().resolve("tables.md"), tables);
 		System.out.println(tables);
-		System.out.println(campaign.summary() + (complete ? "" : ", NOT COMPLETE"));
-		boolean expected = campaign.model != null && campaign.results.stream().allMatch(Result::isExpected);
+		System.out.println(summary.line(campaign.budget, settings.seed()));
 		System.out.flush();
 		// No shutdown hooks, which may have something to say: what was started ends with
 		// this JVM
-		Runtime.getRuntime().halt((complete && expected) ? 0 : 1);
+		Runtime.getRuntime().halt(summary.isPassed() ? 0 : 1);
 	}
 
-	private void run() throws Exception {
+	private void run() {
 		System.out.println("Again with: " + this.settings.command());
-		System.out.printf("%d runs%s, each with faults for %.1f s%n", this.plan.cells().size(),
-				this.plan.isSelection() ? " (a selection: there is no time for all)" : "",
+		System.out.printf("%d of %d runs planned%s, each with faults for %.1f s%n", this.plan.cells().size(),
+				Matrix.cells().size(), this.plan.isSelection() ? " (a selection: there is no time for all)" : "",
 				this.plan.length().toMillis() / 1000.0);
 		writeSchedules();
-		Map<Backend, List<Cell>> byBackend = this.plan.cells()
-			.stream()
-			.collect(Collectors.groupingBy(Cell::backend, TreeMap::new, Collectors.toList()));
 		this.model = RedlockWithoutSecondRound.search();
-		for (Map.Entry<Backend, List<Cell>> entry : byBackend.entrySet()) {
-			Backend backend = entry.getKey();
-			try (Resources resources = new Resources(database(backend))) {
-				run(backend, entry.getValue(), resources);
-			}
-		}
+		new Scheduler(this.plan, this.budget, this.progress, this::use).run();
 	}
 
 	private static Database database(Backend backend) {
@@ -107,30 +101,25 @@ final class Campaign {
 		};
 	}
 
-	private void run(Backend backend, List<Cell> cells, Resources resources) throws Exception {
+	private void use(Backend backend, ThrowingConsumer<Testbed.Runner> runs) throws IOException {
+		System.out.println("Starting " + backend.label() + " after " + this.budget);
 		Path directory = Files.createDirectories(this.settings.directory().resolve(backend.label())).toAbsolutePath();
-		try (Store store = Stores.start(backend, resources);
+		try (Resources resources = new Resources(database(backend));
+				Store store = Stores.start(backend, resources);
 				Workers workers = Workers.start(directory, (worker) -> properties(backend, store, resources, worker))) {
-			for (Cell cell : cells) {
-				Result result = run(cell, resources, store, workers);
-				this.results.add(result);
-				System.out.println(result);
-			}
+			runs.accept((cell, attempt) -> run(cell, attempt, resources, store, workers));
 		}
 	}
 
-	private Result run(Cell cell, Resources resources, Store store, Workers workers) throws Exception {
-		int chances = (cell.kind() == Kind.CONTROL) ? CHANCES : 1;
-		for (int chance = 1;; chance++) {
-			Cell again = (chance > 1) ? cell.again(chance) : cell;
-			Schedule schedule = this.plan.schedule(again, this.settings.seed());
-			History history = new CellRun(again, schedule, resources, store, workers).run();
-			draw(again, history);
-			Result result = Result.of(cell, history);
-			if (result.isExpected() || chance == chances) {
-				return result;
-			}
-		}
+	private Result run(Cell cell, int attempt, Resources resources, Store store, Workers workers) throws Exception {
+		Cell again = (attempt > 1) ? cell.again(attempt) : cell;
+		Schedule schedule = this.plan.schedule(again, attempt, this.settings.seed());
+		History history = new CellRun(again, schedule, resources, store, workers).run();
+		draw(again, history);
+		Result result = Result.of(cell, history);
+		System.out.println(Progress.isFinal(result, attempt) ? result.toString()
+				: "%-32s undecided after attempt %d".formatted(cell.name(), attempt));
+		return result;
 	}
 
 	/** A key of which a holder was refused, if there is one. */
@@ -160,7 +149,7 @@ final class Campaign {
 		try {
 			StringBuilder text = new StringBuilder(this.settings.command()).append('\n');
 			for (Cell cell : this.plan.cells()) {
-				Schedule schedule = this.plan.schedule(cell, this.settings.seed());
+				Schedule schedule = this.plan.schedule(cell, 1, this.settings.seed());
 				text.append('\n').append(cell.name()).append('\n');
 				schedule.faults().forEach((fault) -> text.append("  ").append(fault).append('\n'));
 			}
@@ -169,21 +158,6 @@ final class Campaign {
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
 		}
-	}
-
-	private String summary() {
-		long operations = this.results.stream().mapToLong(Result::operations).sum();
-		long faults = this.results.stream().mapToLong(Result::faults).sum();
-		long refused = this.results.stream().mapToLong(Result::refused).sum();
-		long violations = this.results.stream()
-			.filter((result) -> result.cell().kind() == Kind.CORRECTNESS)
-			.mapToLong((result) -> result.broken().size())
-			.sum();
-		List<Result> controls = this.results.stream().filter((result) -> result.cell().kind() == Kind.CONTROL).toList();
-		return "Faults: %d runs, %d operations, %d faults, %d refused writes, %d violations, %d of %d controls caught, seed %d"
-			.formatted(this.results.size(), operations, faults, refused, violations,
-					controls.stream().filter(Result::isExpected).count() + ((this.model != null) ? 1 : 0),
-					controls.size() + 1, this.settings.seed());
 	}
 
 }

@@ -41,20 +41,23 @@ record Plan(List<Cell> cells, Duration length, boolean isSelection) {
 		List<Cell> all = RunFilter.matching(settings.only());
 		Duration length = length(settings.duration(), all);
 		if (length.compareTo(SHORTEST) >= 0) {
-			return new Plan(byStore(all), length, false);
+			return new Plan(RunOrder.of(all, settings.seed()), length, false);
 		}
 		if (!settings.only().isBlank()) {
 			// A selection could drop the very runs that were asked for
-			return new Plan(byStore(all), SHORTEST, false);
+			return new Plan(RunOrder.of(all, settings.seed()), SHORTEST, false);
 		}
 		List<Cell> selection = select(all, new Random(settings.seed()));
 		Duration longer = length(settings.duration(), selection);
-		return new Plan(byStore(selection), (longer.compareTo(SHORTEST) < 0) ? SHORTEST : longer, true);
+		return new Plan(RunOrder.of(selection, settings.seed()), (longer.compareTo(SHORTEST) < 0) ? SHORTEST : longer,
+				true);
 	}
 
 	private static Duration length(Duration total, Collection<Cell> cells) {
 		long stores = cells.stream().map(Cell::backend).distinct().count();
-		return total.minus(START_OF_A_STORE.multipliedBy(stores)).dividedBy(Math.max(1, cells.size())).minus(AROUND);
+		// The last quarter is for repeated controls, and for a machine that is slower
+		Duration planned = total.multipliedBy(3).dividedBy(4);
+		return planned.minus(START_OF_A_STORE.multipliedBy(stores)).dividedBy(Math.max(1, cells.size())).minus(AROUND);
 	}
 
 	/** Every store, every kind of faults, every control. */
@@ -85,25 +88,19 @@ record Plan(List<Cell> cells, Duration length, boolean isSelection) {
 		return all.stream().filter(selection::contains).toList();
 	}
 
-	/**
-	 * Whoever loses all of its memory comes last: its applications have to be started
-	 * again.
-	 */
-	private static List<Cell> byStore(List<Cell> cells) {
-		return cells.stream()
-			.sorted(Comparator.comparing(Cell::backend)
-				.thenComparing((cell) -> cell.kind() == Kind.CORRECTNESS && cell.nemesis() == Nemesis.STORE_EMPTY))
-			.toList();
+	/** Repeats are short, so that a control can use up its attempts within the budget. */
+	Duration lengthOf(int attempt) {
+		return (attempt > 1) ? SHORTEST : this.length;
 	}
 
-	Schedule schedule(Cell cell, long seed) {
+	Schedule schedule(Cell cell, int attempt, long seed) {
 		List<Nemesis> combined = cell.backend()
 			.nemeses()
 			.stream()
 			.filter((nemesis) -> nemesis != Nemesis.COMBINED
 					&& Expectations.of(cell.backend(), nemesis).broken().isEmpty())
 			.toList();
-		return Schedule.of(seed, cell.name(), cell.nemesis(), combined, this.length);
+		return Schedule.of(seed, cell.name(), cell.nemesis(), combined, lengthOf(attempt));
 	}
 
 }
