@@ -468,5 +468,56 @@
 				</plugins>
 			</build>
 		</profile>
+		<profile>
+			<!-- Mutation tests, see CONTRIBUTING.md: mvn -Pmutation -pl lock-spring-boot-autoconfigure test -->
+			<id>mutation</id>
+			<properties>
+				<skipTests>true</skipTests>
+				<pitest.version>1.30.2</pitest.version>
+				<pitest-junit5.version>1.2.3</pitest-junit5.version>
+				<!-- Properties, so that the command line can select a slice -->
+				<targetClasses>org.lockspring.core.*,org.lockspring.transaction.*,org.lockspring.once.*</targetClasses>
+				<targetTests>org.lockspring.core.*Tests,org.lockspring.transaction.*Tests,org.lockspring.once.*Tests,*.H2WorkOnceTests,*.H2TransactionLocksTests,*.RequiresFencingTokenTests</targetTests>
+				<threads>3</threads>
+				<!-- A test is slow in a new JVM, and PIT counts a timeout as a detected mutant -->
+				<timeoutConstant>20000</timeoutConstant>
+			</properties>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.pitest</groupId>
+						<artifactId>pitest-maven</artifactId>
+						<version>${pitest.version}</version>
+						<configuration>
+							<!-- The property is meant for Surefire -->
+							<skipTests>false</skipTests>
+							<parseSurefireConfig>false</parseSurefireConfig>
+							<excludedGroups>${tests.excluded}</excludedGroups>
+							<!-- PIT starts a new JVM after every timeout, and these would start their servers again -->
+							<excludedTestClasses>*.MariaDb*,*.Postgres*,*.LockStormTests,*.ManyKeysTests,*.PermitsTests</excludedTestClasses>
+							<jvmArgs>-XX:TieredStopAtLevel=1,-XX:+UseSerialGC,-Xmx1g</jvmArgs>
+							<!-- Logs each result at once. The reports are buffered, and lost if the run is stopped -->
+							<verbosity>VERBOSE_NO_SPINNER</verbosity>
+							<outputFormats>CSV,HTML</outputFormats>
+						</configuration>
+						<dependencies>
+							<dependency>
+								<groupId>org.pitest</groupId>
+								<artifactId>pitest-junit5-plugin</artifactId>
+								<version>${pitest-junit5.version}</version>
+							</dependency>
+						</dependencies>
+						<executions>
+							<execution>
+								<phase>test</phase>
+								<goals>
+									<goal>mutationCoverage</goal>
+								</goals>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
 	</profiles>
 </project>
