@@ -1,0 +1,61 @@
+package org.lockspring.core;
+
+import java.time.Duration;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.LockRequest;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.core.LockLine.Effect;
+import org.lockspring.core.LockLine.Event;
+import org.lockspring.memory.MemoryLockBackend;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** When a lease and its entry end, on a virtual clock. */
+class LeaseEndTests {
+
+	private final LockLine line = new LockLine("app:{k}",
+			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("app"), () -> 0.5));
+
+	private final Caller caller = new Caller(new LockSettings("app").complete(LockRequest.of("k")
+		.withTtl(Duration.ofHours(1))
+		.withMaxHold(Duration.ofDays(1))
+		.withMinHold(Duration.ofMinutes(30))), Duration.ofMinutes(1).toNanos());
+
+	@BeforeEach
+	void acquire() {
+		LockAttempt attempt = effect(Effect.Acquire.class, new Event.Enter(this.caller), 0).attempt();
+		Acquisition granted = LockLines.join(new MemoryLockBackend().acquire(attempt));
+		effect(Effect.Grant.class, new Event.Answered(attempt, granted, null, 0), 0);
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "EXPIRED", "TAKEN" })
+	void renewalThatFindsTheEntryGoneEndsTheLeaseBeforeItsTtl(Ownership found) {
+		long now = Duration.ofMinutes(20).toNanos();
+		Effect.Renew renewal = effect(Effect.Renew.class, new Event.Tick(), now);
+		assertThat(this.line.on(new Event.Renewed(renewal, now, found), now))
+			.contains(new Effect.Lose(this.caller, found));
+	}
+
+	@Test
+	void entryCoversTheRestOfMinHoldAndExpiresSoonAfter() {
+		Effect.Renew kept = effect(Effect.Renew.class, new Event.Leave(this.caller, true),
+				Duration.ofMinutes(5).toNanos());
+		assertThat(kept.ttl()).isBetween(Duration.ofMinutes(25), Duration.ofMinutes(26));
+	}
+
+	private <T extends Effect> T effect(Class<T> type, Event event, long now) {
+		return this.line.on(event, now).stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
+	}
+
+	private record Caller(LockRequest request, long deadline) implements LockLine.Caller {
+
+	}
+
+}
