@@ -30,6 +30,13 @@ class LockOperationsExtensionsTests {
     }
 
     @Test
+    fun lambdaIsNotAmbiguousForCurrentLock() {
+        lockTemplate.acquireDetached(LockRequest.of("order:7")).use { lease ->
+            assertThat(CurrentLock.with<Boolean, RuntimeException>(lease) { CurrentLock.isHeld("order:7") }).isTrue()
+        }
+    }
+
+    @Test
     fun exceptionsReachTheCallerUnchanged() {
         assertThatExceptionOfType(IOException::class.java)
             .isThrownBy { lockTemplate.withLock("order:7") { throw IOException("of the action") } }
