@@ -2,6 +2,8 @@ package org.lockspring.core;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -43,6 +45,15 @@ class LeaseOwnershipTests {
 	@AfterEach
 	void close() {
 		this.locks.close();
+	}
+
+	@Test
+	void anotherThreadCanExtendALeaseThatWasExtendedBefore() throws Exception {
+		try (LockLease lease = this.locks.acquire(REQUEST)) {
+			lease.extend(Duration.ofHours(2));
+			CompletableFuture.runAsync(() -> lease.extend(Duration.ofHours(4))).get(1, TimeUnit.MINUTES);
+			assertThat(lease.remaining()).isGreaterThan(Duration.ofHours(3));
+		}
 	}
 
 	@Test
