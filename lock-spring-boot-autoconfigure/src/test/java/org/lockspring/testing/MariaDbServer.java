@@ -59,10 +59,11 @@ public final class MariaDbServer {
 	}
 
 	private void install() {
+		// A starting server deletes all temporary tables in its tmpdir
 		ServerProcess install = ServerProcess.start(this.directory,
 				List.of(program("mariadb-install-db"), "--no-defaults", "--user=" + System.getProperty("user.name"),
 						"--datadir=" + this.directory.resolve("data"), "--auth-root-authentication-method=normal",
-						"--skip-test-db", WITHOUT_SYNC));
+						"--skip-test-db", "--tmpdir=" + this.directory, WITHOUT_SYNC));
 		install.await(TIMEOUT, () -> false);
 		install.kill();
 	}
