@@ -58,7 +58,7 @@ final class WovenClasses {
 
 		@SuppressWarnings("deprecation")
 		@DistributedLocks({ @DistributedLock("c1"), @DistributedLock("c2") })
-		public boolean inDeprecatedContainer() {
+		boolean inDeprecatedContainer() {
 			return CurrentLock.isHeld("c1") && CurrentLock.isHeld("c2");
 		}
 

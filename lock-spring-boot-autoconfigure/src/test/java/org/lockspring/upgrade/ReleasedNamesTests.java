@@ -10,6 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +84,29 @@ class ReleasedNamesTests {
 				return (names.length > 0) ? Stream.of(names) : Stream.of(method.getName());
 			})
 			.collect(Collectors.toSet());
+	}
+
+	/** japicmp accepts a constant that is no longer public. */
+	@Test
+	void constantsStayPublic() throws IOException {
+		List<String> released = publicFields(Release.SECOND.jar());
+		assertThat(released).contains("org.lockspring.core.LockShutdown.PHASE");
+		assertThat(publicFields(Release.CURRENT)).containsAll(released);
+	}
+
+	private static List<String> publicFields(Path library) throws IOException {
+		return new ClassFileImporter().importUrl(library.toUri().toURL())
+			.stream()
+			.filter(ReleasedNamesTests::isPublic)
+			.flatMap((type) -> type.getFields().stream())
+			.filter((field) -> field.getModifiers().contains(JavaModifier.PUBLIC))
+			.map(JavaField::getFullName)
+			.toList();
+	}
+
+	private static boolean isPublic(JavaClass type) {
+		return type.getModifiers().contains(JavaModifier.PUBLIC)
+				&& type.getEnclosingClass().map(ReleasedNamesTests::isPublic).orElse(true);
 	}
 
 	@Test
