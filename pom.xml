@@ -49,6 +49,10 @@
 		<flatten.version>1.7.3</flatten.version>
 		<japicmp.version>0.27.0</japicmp.version>
 		<jetcd.version>0.8.7</jetcd.version>
+		<!-- The last line that runs on Java 17; only tests use it -->
+		<jooq.version>3.19.28</jooq.version>
+		<mybatis.version>3.5.19</mybatis.version>
+		<mybatis-spring.version>4.0.0</mybatis-spring.version>
 		<mongo-java-server.version>1.47.0</mongo-java-server.version>
 		<nullaway.version>0.14.3</nullaway.version>
 		<properties-plugin.version>1.2.1</properties-plugin.version>

@@ -1,0 +1,89 @@
+package org.lockspring.laws;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Searches a family of programs for violations, and shrinks them. The system properties
+ * {@code laws.seed} and {@code laws.programs} select other and more programs.
+ */
+record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
+
+	/** A pair of values counts as valid if one of this many valid programs has it. */
+	private static final int CANDIDATES = 20_000;
+
+	/**
+	 * Check programs that cover every valid pair of values, then random ones.
+	 * @param programs how many to check at least
+	 * @return the number of programs with each verdict
+	 */
+	Map<String, Integer> assertLawsHold(int programs) {
+		long seed = Long.getLong("laws.seed", 1);
+		Random random = new Random(seed);
+		Set<List<Enum<?>>> pairs = new HashSet<>();
+		List<Program<S>> selected = new ArrayList<>(
+				generate(random).limit(CANDIDATES).filter((program) -> pairs.addAll(program.pairs())).toList());
+		generate(random).limit(Math.max(0, Integer.getInteger("laws.programs", programs) - selected.size()))
+			.forEach(selected::add);
+		Map<String, Integer> counts = new TreeMap<>();
+		Set<String> violations = new TreeSet<>();
+		int shrinks = Integer.getInteger("laws.shrinks", 5);
+		for (Program<S> program : selected) {
+			Verdict verdict = check(program);
+			counts.merge(verdict.label(), 1, Integer::sum);
+			if (verdict.violated()) {
+				violations.add(shrink(program, verdict));
+				if (--shrinks <= 0) {
+					break;
+				}
+			}
+		}
+		String report = "Laws: %s, seed %d, %d of %d programs, %d pairs: %s".formatted(this.family, seed,
+				counts.values().stream().mapToInt(Integer::intValue).sum(), selected.size(), pairs.size(), counts);
+		System.out.println(report);
+		assertThat(violations).withFailMessage(() -> report + "\n" + String.join("\n", violations)).isEmpty();
+		return counts;
+	}
+
+	private Stream<Program<S>> generate(Random random) {
+		return Stream.generate(() -> {
+			List<Enum<?>> settings = new ArrayList<>();
+			for (Class<? extends Enum<?>> dimension : this.family.dimensions()) {
+				Enum<?>[] values = dimension.getEnumConstants();
+				settings.add(values[random.nextInt(values.length)]);
+			}
+			return this.family.generate(settings, random);
+		}).filter(this.family::isValid);
+	}
+
+	private Verdict check(Program<S> program) {
+		try {
+			return this.family.check(program);
+		}
+		catch (RuntimeException ex) {
+			throw new AssertionError("The interpreter failed on " + program, ex);
+		}
+	}
+
+	private String shrink(Program<S> program, Verdict verdict) {
+		for (Program<S> simpler : program.simpler()) {
+			if (this.family.isValid(simpler)) {
+				Verdict found = check(simpler);
+				if (found.violated() && found.label().equals(verdict.label())) {
+					return shrink(simpler, found);
+				}
+			}
+		}
+		return "%s violates %s: %s".formatted(program, verdict.label(), verdict.detail());
+	}
+
+}
