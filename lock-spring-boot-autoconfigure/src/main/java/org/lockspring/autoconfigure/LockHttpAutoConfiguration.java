@@ -13,6 +13,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
+import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.web.FencedRequestFactory;
 import org.lockspring.web.FencedRequests;
@@ -34,6 +35,7 @@ import org.springframework.boot.http.client.autoconfigure.reactive.ClientHttpCon
 import org.springframework.boot.http.client.reactive.ClientHttpConnectorBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.client.ClientHttpRequestFactory;
@@ -56,6 +58,7 @@ import reactor.core.publisher.Mono;
 @AutoConfiguration(after = LockAutoConfiguration.class)
 @ConditionalOnBean(LockSettings.class)
 @EnableConfigurationProperties(LockProperties.class)
+@Import(SenderGuardConfiguration.class)
 public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -117,7 +120,22 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 		@ConditionalOnBean(JdbcFencingGuard.class)
 		SmartInitializingSingleton distributedLockContextPropagationCheck(ReactiveSenderLocks locks,
 				ObjectProvider<LockDefinitionValidator> definitions) {
-			return () -> definitions.ifAvailable((locked) -> {
+			return () -> requirePropagation(locks, definitions);
+		}
+
+		@Bean
+		SmartInitializingSingleton distributedLockSenderOnlyPropagationCheck(ReactiveSenderLocks locks,
+				ObjectProvider<FencingGuard> guards, ObjectProvider<LockDefinitionValidator> definitions) {
+			return () -> {
+				if (SenderOnlyGuard.isAlone(guards)) {
+					requirePropagation(locks, definitions);
+				}
+			};
+		}
+
+		private static void requirePropagation(ReactiveSenderLocks locks,
+				ObjectProvider<LockDefinitionValidator> definitions) {
+			definitions.ifAvailable((locked) -> {
 				List<String> methods = locked.fencedMethods();
 				if (!methods.isEmpty() && !locks.reachBlockingCode()) {
 					throw new InvalidLockDefinitionException(methods.get(0),

@@ -45,6 +45,15 @@ public interface ManagedLease extends LockLease {
 	}
 
 	/**
+	 * Return whether another application holds the lock, and has sent its token.
+	 * @return whether the token is claimed at
+	 * {@link org.lockspring.fencing.FencingGuard#forSenders()}
+	 */
+	default boolean isSent() {
+		return false;
+	}
+
+	/**
 	 * Return the loss of the lease.
 	 * @return a stage that completes as soon as the lease is lost, on a thread that must
 	 * not be blocked; it never completes if the lock is released before

@@ -95,6 +95,11 @@ final class SenderLease implements ManagedLease {
 	}
 
 	@Override
+	public boolean isSent() {
+		return true;
+	}
+
+	@Override
 	public boolean isValid() {
 		return !this.loss.isDone();
 	}

@@ -27,6 +27,16 @@ public interface FencingGuard {
 	void claim(String resource, FencingToken token);
 
 	/**
+	 * Return the guard for tokens that other applications have sent. Their store is
+	 * unknown, so it must compare them whichever backend this application uses.
+	 * @return a guard with the same claims as this one, and the same object for each
+	 * call; by default, this guard
+	 */
+	default FencingGuard forSenders() {
+		return this;
+	}
+
+	/**
 	 * Return whether a claim of the current thread would become part of its open
 	 * transaction, and therefore guard the resource until that transaction ends.
 	 * @return {@code false} if no transaction is open on the data of this guard

@@ -17,6 +17,7 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.StoredOwner;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
@@ -26,9 +27,13 @@ import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
  * claim is a conditional write to one row, which serializes all claims. It is therefore
  * correct at every isolation level.
  *
- * @param namespace the origin of the tokens
+ * @param namespace the origin of the tokens. A row keeps the namespace of its first
+ * claim, which instances of earlier releases require
+ * @param sent whether the tokens come from senders. Their origin is unknown, like that of
+ * a row in the namespace {@code none}, so only the numbers are compared
  */
-record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String namespace, OwnerColumn owners) {
+record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String namespace, OwnerColumn owners,
+		boolean sent) {
 
 	private static final Log logger = LogFactory.getLog(FenceTable.class);
 
@@ -36,7 +41,7 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 	// have either form of the owner, because its column can be widened at any time
 	private static final String UPDATE = """
 			UPDATE lock_fence SET token = :token, owner = :owner, updated_at = CURRENT_TIMESTAMP(6)
-			WHERE resource = :resource AND namespace = :namespace
+			WHERE resource = :resource AND (:sent OR namespace IN (:namespace, 'none'))
 			AND (token < :token OR (token = :token AND (owner IN (:text, :digest) OR owner = '' OR :owner = '')))""";
 
 	private static final String INSERT = """
@@ -50,7 +55,7 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 			VALUES (:resource, :token, :owner, :namespace, CLOCK_TIMESTAMP())
 			ON CONFLICT (resource) DO UPDATE
 			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
-			WHERE held.namespace = excluded.namespace AND (held.token < excluded.token
+			WHERE (:sent OR held.namespace IN (excluded.namespace, 'none')) AND (held.token < excluded.token
 				OR (held.token = excluded.token
 					AND (held.owner IN (:text, :digest) OR held.owner = '' OR excluded.owner = '')))""";
 
@@ -67,10 +72,27 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 	// Neither control characters nor lone surrogates
 	private static final Pattern PLAIN_RESOURCE = Pattern.compile("(?!" + HASHED + ")[^\\p{Cc}\\p{Cs}]{0,256}");
 
-	FenceTable(JdbcTemplate jdbc, String namespace, OwnerColumn owners) {
+	FenceTable(JdbcTemplate jdbc, String namespace, OwnerColumn owners, boolean sent) {
 		this(new NamedParameterJdbcTemplate(jdbc),
 				Objects.requireNonNull(jdbc.execute((ConnectionCallback<JdbcDialect>) JdbcDialect::of)), namespace,
-				owners);
+				owners, sent);
+	}
+
+	/** Return whether the table exists, without an effect on an open transaction. */
+	boolean exists() {
+		JdbcTemplate statements = this.jdbc.getJdbcTemplate();
+		if (this.dialect == JdbcDialect.POSTGRESQL) {
+			// An error would abort the transaction
+			return Boolean.TRUE
+				.equals(statements.queryForObject("SELECT to_regclass('lock_fence') IS NOT NULL", Boolean.class));
+		}
+		try {
+			statements.execute("SELECT token FROM lock_fence WHERE 1 = 0");
+			return true;
+		}
+		catch (BadSqlGrammarException ex) {
+			return false;
+		}
 	}
 
 	void require() {
@@ -151,7 +173,7 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 		return Map.of("resource", this.dialect.key(fits ? resource : HASHED + StoredOwner.digest(resource)), "token",
 				token.value(), "owner", this.owners.fit(this.jdbc.getJdbcTemplate(), owner), "text",
 				StoredOwner.fit(owner, Integer.MAX_VALUE), "digest", StoredOwner.digest(owner), "namespace",
-				this.namespace);
+				this.namespace, "sent", this.sent);
 	}
 
 	private void insertUnlessPresent(Map<String, ?> row) {
@@ -170,7 +192,8 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 		long newest = (row.get("token") instanceof Long value) ? value : 0;
 		String owner = String.valueOf(row.get("owner"));
 		String reason = null;
-		if (newest > 0 && !this.namespace.equals(row.get("namespace"))) {
+		if (newest > 0 && !this.sent && !"none".equals(row.get("namespace"))
+				&& !this.namespace.equals(row.get("namespace"))) {
 			throw new FencingTokenRegressionException(resource, token, new FencingToken(newest, owner),
 					("its tokens come from '%s', this one from '%s', and they cannot be compared. When no process "
 							+ "acquires locks from '%1$s' any more, run: DELETE FROM lock_fence WHERE namespace = '%1$s'")

@@ -57,11 +57,14 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	/** The table in the transactions of the application. */
 	private final SingletonSupplier<FenceTable> table;
 
-	private final OwnerColumn owners = new OwnerColumn("lock_fence");
+	private final OwnerColumn owners;
 
 	private final AutoCommitDataSource autoCommit;
 
 	private final LockHousekeeping housekeeping;
+
+	/** The guard for the tokens of senders, which may be this one. */
+	private final JdbcFencingGuard senders;
 
 	/**
 	 * Create a guard with the {@link #DEFAULT_RETENTION}. Does not connect.
@@ -108,6 +111,24 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		this.table = SingletonSupplier.of(() -> table(this.dataSource));
 		this.autoCommit = new AutoCommitDataSource(this.dataSource, claimTimeout);
 		this.housekeeping = new LockHousekeeping(() -> FenceTable.deleteOld(this.autoCommit, retention));
+		this.owners = new OwnerColumn("lock_fence");
+		this.senders = new JdbcFencingGuard(this);
+	}
+
+	private JdbcFencingGuard(JdbcFencingGuard local) {
+		this.dataSource = local.dataSource;
+		this.namespace = local.namespace;
+		this.claimTimeout = local.claimTimeout;
+		this.table = SingletonSupplier.of(() -> table(local.dataSource));
+		this.autoCommit = local.autoCommit;
+		this.housekeeping = local.housekeeping;
+		this.owners = local.owners;
+		this.senders = this;
+	}
+
+	@Override
+	public JdbcFencingGuard forSenders() {
+		return this.senders;
 	}
 
 	/**
@@ -224,6 +245,15 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	}
 
 	/**
+	 * Return whether the table exists. Does not affect an open transaction.
+	 * @return whether {@code lock_fence} exists
+	 * @throws DataAccessException if the database does not answer
+	 */
+	public boolean hasTable() {
+		return this.table.obtain().exists();
+	}
+
+	/**
 	 * Check that the table exists.
 	 * @throws LockUnavailableException if it does not exist, or cannot be used
 	 * @throws DataAccessException if the database does not answer
@@ -265,7 +295,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	private FenceTable table(DataSource connections) {
 		JdbcTemplate jdbc = new JdbcTemplate(connections);
 		jdbc.setQueryTimeout((int) Math.ceil(this.claimTimeout.toNanos() / 1e9));
-		return new FenceTable(jdbc, this.namespace, this.owners);
+		return new FenceTable(jdbc, this.namespace, this.owners, equals(this.senders));
 	}
 
 	private void use(DataSource connections, Consumer<FenceTable> statements) {

@@ -113,7 +113,7 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 
 	private Mono<Void> claim(Fence fence) {
 		return Flux.fromIterable(fence.leases)
-			.concatMap((lease) -> this.guard
+			.concatMap((lease) -> this.guard.of(lease)
 				.claim(fence.claiming, lease.name(), Objects.requireNonNull(lease.fencingToken()))
 				// The chain may ignore the exception, and its caller must receive it
 				.doOnError(StaleFencingTokenException.class,

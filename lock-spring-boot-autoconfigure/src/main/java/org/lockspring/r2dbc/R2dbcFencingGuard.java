@@ -7,7 +7,9 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
@@ -29,9 +31,11 @@ import reactor.core.publisher.Mono;
  */
 public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureBean {
 
-	// Equal tokens belong to the same acquisition if one of them has no owner
+	// Equal tokens belong to the same acquisition if one of them has no owner. The origin
+	// of a sender's token ($6) is unknown, like that of a row in the namespace 'none'
 	private static final String IF_ACCEPTED = """
-			held.namespace = asked.namespace AND (held.token < asked.token OR (held.token = asked.token
+			(CAST($6 AS BOOLEAN) OR held.namespace IN (asked.namespace, 'none'))
+			AND (held.token < asked.token OR (held.token = asked.token
 				AND (held.owner IN ($3, $5) OR held.owner = '' OR asked.owner = '')))""";
 
 	// R2DBC does not report the width of a column, so each statement looks it up, and
@@ -67,6 +71,9 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 
 	private final Duration claimTimeout;
 
+	/** The guard for the tokens of senders, which may be this one. */
+	private final R2dbcFencingGuard senders;
+
 	/**
 	 * Create a guard. Does not connect.
 	 * @param connectionFactory the connections to the guarded database
@@ -79,6 +86,24 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 		this.connectionFactory = connectionFactory;
 		this.namespace = namespace;
 		this.claimTimeout = claimTimeout;
+		this.senders = new R2dbcFencingGuard(this);
+	}
+
+	private R2dbcFencingGuard(R2dbcFencingGuard local) {
+		this.connectionFactory = local.connectionFactory;
+		this.namespace = local.namespace;
+		this.claimTimeout = local.claimTimeout;
+		this.senders = this;
+	}
+
+	@Override
+	public R2dbcFencingGuard forSenders() {
+		return this.senders;
+	}
+
+	/** Return the guard that checks the token of a lease. */
+	R2dbcFencingGuard of(LockLease lease) {
+		return (lease instanceof ManagedLease managed && managed.isSent()) ? this.senders : this;
 	}
 
 	/**
@@ -134,7 +159,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			.bind(1, token.value())
 			.bind(2, token.owner())
 			.bind(3, this.namespace)
-			.bind(4, StoredOwner.digest(token.owner()));
+			.bind(4, StoredOwner.digest(token.owner()))
+			.bind(5, equals(this.senders));
 		return Flux.from(statement.execute())
 			.flatMap(Result::getRowsUpdated)
 			.reduce(0L, Long::sum)
@@ -146,7 +172,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			.flatMap((result) -> result.map((row, metadata) -> {
 				FencingToken newest = new FencingToken(row.get("token", Long.class), row.get("owner", String.class));
 				String origin = row.get("namespace", String.class);
-				return this.namespace.equals(origin) ? new StaleFencingTokenException(resource, token, newest,
+				boolean comparable = equals(this.senders) || "none".equals(origin) || this.namespace.equals(origin);
+				return comparable ? new StaleFencingTokenException(resource, token, newest,
 						newest.isNewerThan(token) ? "a later acquisition has claimed it, so this lease has ended"
 								: "two acquisitions have the same token, so the locks do not exclude each other")
 						: new FencingTokenRegressionException(resource, token, newest,

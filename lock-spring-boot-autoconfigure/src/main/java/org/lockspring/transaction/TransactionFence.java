@@ -176,9 +176,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		// Otherwise, a guard would join a transaction that has ended
 		TransactionSynchronizationManager.setActualTransactionActive(CurrentTransaction.isOpen());
 		try {
-			this.guards.get()
-				.stream()
-				.filter((guard) -> !later.contains(guard) && !guard.joinsCurrentTransaction())
+			guards(lease).filter((guard) -> !later.contains(guard) && !guard.joinsCurrentTransaction())
 				.forEach((guard) -> guard.claim(lease.name(), token(lease)));
 		}
 		finally {
@@ -229,7 +227,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
 		try {
 			List<FencingGuard> joining = synchronizes
-					? this.guards.get().stream().filter(FencingGuard::joinsCurrentTransaction).toList() : List.of();
+					? guards(lease).filter(FencingGuard::joinsCurrentTransaction).toList() : List.of();
 			if (whole && !this.sufficient.containsKey(expected)) {
 				this.sufficient.put(expected, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
 			}
@@ -264,6 +262,10 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (synchronizes) {
 			TransactionSynchronizationManager.registerSynchronization(fenced);
 		}
+	}
+
+	private Stream<FencingGuard> guards(ManagedLease lease) {
+		return this.guards.get().stream().map((guard) -> lease.isSent() ? guard.forSenders() : guard);
 	}
 
 	/** Return the token for a claim, which counts as a use. */

@@ -1,0 +1,68 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+
+import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.r2dbc.R2dbcFencingGuard;
+import org.lockspring.redis.RedisFencingGuard;
+import org.lockspring.transaction.TransactionFence;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Checks the tokens of senders with the backend 'transaction', as with any other. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
+@ConditionalOnExpression(LockBackendType.IN_TRANSACTIONS)
+@ConditionalOnBean(TransactionFence.class)
+@Conditional(OnGuardedDataSource.class)
+@ConditionalOnMissingBean(value = FencingGuard.class, ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class })
+@EnableConfigurationProperties(LockFencingAutoConfiguration.Jdbc.SchemaProperties.class)
+class SenderGuardConfiguration implements AopInfrastructureBean {
+
+	@Bean
+	@Fallback // an application may inject its Redis guard as the only FencingGuard
+	@DependsOnDatabaseInitialization
+	SenderOnlyGuard distributedLockSenderOnlyGuard(LockProperties properties, BeanFactory beanFactory) {
+		LockProperties.Fencing fencing = properties.fencing();
+		return new SenderOnlyGuard(new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), "none",
+				fencing.claimTimeout(), fencing.jdbc().retention()));
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	LockFenceDataSourceScriptDatabaseInitializer distributedLockSenderDataSourceScriptDatabaseInitializer(
+			LockProperties properties, LockFencingAutoConfiguration.Jdbc.SchemaProperties schemaProperties,
+			BeanFactory beanFactory) {
+		return new LockFenceDataSourceScriptDatabaseInitializer(properties.fencing().jdbc().resolve(beanFactory),
+				schemaProperties);
+	}
+
+	@Bean
+	SmartInitializingSingleton distributedLockSenderOnlyTableCheck(SenderOnlyGuard guard,
+			ObjectProvider<FencingGuard> guards, ObjectProvider<LockDefinitionValidator> definitions) {
+		return () -> definitions.ifAvailable((locked) -> {
+			List<String> methods = locked.fencedMethods();
+			if (!methods.isEmpty() && SenderOnlyGuard.isAlone(guards)) {
+				LockTableInitializer.requireTable("lock_fence", methods, guard::requireTable,
+						"set lock.fencing.jdbc.data-source to the name of its DataSource bean");
+			}
+		});
+	}
+
+}
