@@ -28,7 +28,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 @Conditional(OnGuardedDataSource.class)
 @EnableConfigurationProperties(LockRunConfiguration.SchemaProperties.class)
-@Import(DatabaseInitializationDependencyConfigurer.class)
+@Import({ DatabaseInitializationDependencyConfigurer.class, EarlyTransactionConfiguration.class })
 class LockRunConfiguration implements AopInfrastructureBean {
 
 	@Bean

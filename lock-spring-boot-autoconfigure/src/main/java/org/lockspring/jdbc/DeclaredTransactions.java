@@ -1,24 +1,29 @@
 package org.lockspring.jdbc;
 
 import java.lang.reflect.Method;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 
+import javax.sql.DataSource;
+
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
-
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
-import org.springframework.transaction.interceptor.DelegatingTransactionAttribute;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Begins the transaction that a method declares before the method is called. The method
@@ -30,23 +35,41 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	private static final Call UNDECLARED = new Call(ClassUtils.getMethod(Section.class, "run", List.class),
 			Section.class);
 
+	private final DataSource dataSource;
+
 	private final String purpose;
+
+	private final SingletonSupplier<List<CallerContext>> contexts;
 
 	/**
 	 * Create an instance.
 	 * @param purpose what the transactions are for, a clause for exception messages
 	 */
-	DeclaredTransactions(BeanFactory beanFactory, String purpose) {
+	DeclaredTransactions(DataSource dataSource, BeanFactory beanFactory, String purpose) {
+		this.dataSource = dataSource;
 		this.purpose = purpose;
 		setBeanFactory(beanFactory);
-		setTransactionAttributeSource((method, type) -> new Attribute(declared(beanFactory, method, type)));
+		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
+		setTransactionAttributeSource((method, type) -> attribute(new Call(method, Objects.requireNonNull(type))));
 	}
 
-	private static TransactionAttribute declared(BeanFactory beanFactory, Method method, @Nullable Class<?> type) {
-		TransactionAttributeSource source = beanFactory.getBeanProvider(TransactionAttributeSource.class)
+	private EarlyTransaction attribute(Call call) {
+		TransactionAttributeSource source = Objects.requireNonNull(getBeanFactory())
+			.getBeanProvider(TransactionAttributeSource.class)
 			.getIfAvailable();
-		TransactionAttribute declared = (source != null) ? source.getTransactionAttribute(method, type) : null;
-		return (declared != null) ? declared : new DefaultTransactionAttribute();
+		TransactionAttribute declared = (source != null) ? source.getTransactionAttribute(call.method(), call.type())
+				: null;
+		// All callbacks share one method, but an inner one is another call
+		return new EarlyTransaction(call, declared, call.equals(UNDECLARED) ? null : begunFor(call.method()));
+	}
+
+	/**
+	 * Return the innermost transaction scope if the library has opened it for a method.
+	 */
+	static @Nullable EarlyTransaction begunFor(Method method) {
+		TransactionInfo current = currentTransactionInfo();
+		return (current != null && current.getTransactionAttribute() instanceof EarlyTransaction early
+				&& early.isFor(method)) ? early : null;
 	}
 
 	/**
@@ -58,7 +81,47 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	<T extends @Nullable Object> T run(@Nullable Call call, Supplier<List<FencingToken>> locks, Section<T> section)
 			throws Throwable {
 		Call declaring = (call != null) ? call : UNDECLARED;
-		return (T) invokeWithinTransaction(declaring.method(), declaring.type(), () -> section.run(locks.get()));
+		List<CallerContext.Scope> scopes = new ArrayList<>();
+		try {
+			this.contexts.obtain().forEach((context) -> scopes.addAll(context.protect()));
+			return (T) invokeWithinTransaction(declaring.method(), declaring.type(),
+					() -> lockAndRun(declaring, scopes, locks, section));
+		}
+		finally {
+			scopes.forEach(CallerContext.Scope::close);
+		}
+	}
+
+	private <T extends @Nullable Object> T lockAndRun(Call call, List<CallerContext.Scope> scopes,
+			Supplier<List<FencingToken>> locks, Section<T> section) throws Throwable {
+		EarlyTransaction transaction = Objects.requireNonNull(begunFor(call.method()));
+		TransactionStatus status = currentTransactionStatus();
+		try {
+			List<FencingToken> tokens = locks.get();
+			scopes.forEach(CallerContext.Scope::locked);
+			return section.run(tokens);
+		}
+		catch (Throwable ex) {
+			transaction.failed(ex, status);
+			if (status.isNewTransaction() && transaction.refusal(ex) != null) {
+				scopes.forEach((scope) -> scope.abandon(this::rollBackConnection));
+			}
+			throw ex;
+		}
+		finally {
+			if (transaction.isRollbackRequested()) {
+				status.setRollbackOnly();
+			}
+		}
+	}
+
+	private void rollBackConnection() {
+		try {
+			OpenTransaction.connection(this.dataSource).rollback();
+		}
+		catch (SQLException ex) {
+			throw new UncategorizedSQLException("Roll back a transaction without its locks", null, ex);
+		}
 	}
 
 	/**
@@ -67,8 +130,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	 * @throws InvalidLockDefinitionException if it cannot
 	 */
 	void validate(Call call) {
-		TransactionAttribute attribute = new Attribute(
-				declared(Objects.requireNonNull(getBeanFactory()), call.method(), call.type()));
+		TransactionAttribute attribute = attribute(call);
 		String problem = switch (attribute.getPropagationBehavior()) {
 			case TransactionDefinition.PROPAGATION_REQUIRES_NEW -> "REQUIRES_NEW begins a second transaction";
 			case TransactionDefinition.PROPAGATION_NOT_SUPPORTED, TransactionDefinition.PROPAGATION_NEVER ->
@@ -81,29 +143,6 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 					this.purpose + ", but " + problem,
 					"Declare a plain @Transactional, or move the lock to a method with one");
 		}
-	}
-
-	/** The attributes of a method, in a transaction that can hold locks. */
-	private static final class Attribute extends DelegatingTransactionAttribute {
-
-		Attribute(TransactionAttribute declared) {
-			super(declared);
-		}
-
-		@Override
-		public int getPropagationBehavior() {
-			int declared = super.getPropagationBehavior();
-			return (declared == PROPAGATION_SUPPORTS) ? PROPAGATION_REQUIRED : declared;
-		}
-
-		@Override
-		public boolean rollbackOn(Throwable ex) {
-			// The commit of a transaction that can only roll back would fail, and its
-			// exception would replace that of the method
-			return (ex instanceof NotLockedException notLocked) ? notLocked.rollsBack()
-					: super.rollbackOn(ex) || currentTransactionStatus().isRollbackOnly();
-		}
-
 	}
 
 }

@@ -4,8 +4,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
-import org.lockspring.LockLostException;
+import javax.sql.DataSource;
 
+import org.lockspring.LockLostException;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -18,22 +21,25 @@ final class HeldRows implements TransactionSynchronization {
 
 	private final LockRows rows;
 
+	private final DataSource dataSource;
+
 	private final Map<Object, Map<String, Long>> savepoints = new HashMap<>();
 
 	private Map<String, Long> tokens = new HashMap<>();
 
-	private HeldRows(LockRows rows) {
+	private HeldRows(LockRows rows, DataSource dataSource) {
+		this.dataSource = dataSource;
 		this.rows = rows;
 	}
 
 	/** Return those of the current transaction. */
-	static HeldRows of(LockRows rows) {
+	static HeldRows of(LockRows rows, DataSource dataSource) {
 		for (TransactionSynchronization present : TransactionSynchronizationManager.getSynchronizations()) {
 			if (present instanceof HeldRows held && held.rows.equals(rows)) {
 				return held;
 			}
 		}
-		HeldRows created = new HeldRows(rows);
+		HeldRows created = new HeldRows(rows, dataSource);
 		TransactionSynchronizationManager.registerSynchronization(created);
 		return created;
 	}
@@ -68,6 +74,20 @@ final class HeldRows implements TransactionSynchronization {
 
 	@Override
 	public void beforeCommit(boolean readOnly) {
+		try {
+			requireLocks();
+		}
+		catch (DataAccessException ex) {
+			// JPA calls this even if it will roll back, when PostgreSQL may refuse
+			// queries
+			if (!(TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder holder
+					&& holder.isRollbackOnly())) {
+				throw ex;
+			}
+		}
+	}
+
+	private void requireLocks() {
 		this.tokens.forEach((name, token) -> {
 			if (!this.rows.isLocked(name, token)) {
 				throw new LockLostException(

@@ -81,7 +81,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 					"Set it for example to 90d");
 		}
 		this.dataSource = dataSource;
-		this.transactions = new DeclaredTransactions(beanFactory,
+		this.transactions = new DeclaredTransactions(dataSource, beanFactory,
 				"its attribute 'once' lets the method's own transaction remember that the work is done");
 		this.timeout = (int) Math.ceil(timeout.toNanos() / 1e9);
 		this.table = SingletonSupplier.of(() -> table(dataSource, Objects
@@ -274,7 +274,10 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
 				throw ex;
 			}
-			commit();
+			// After a caught error, PostgreSQL accepts nothing but the rollback
+			if (!TransactionAspectSupport.currentTransactionStatus().isRollbackOnly()) {
+				commit();
+			}
 			return result;
 		}
 

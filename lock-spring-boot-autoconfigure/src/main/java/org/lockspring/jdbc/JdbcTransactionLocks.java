@@ -62,7 +62,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 */
 	public JdbcTransactionLocks(DataSource dataSource, BeanFactory beanFactory, Duration retention) {
 		this.dataSource = dataSource;
-		this.transactions = new DeclaredTransactions(beanFactory,
+		this.transactions = new DeclaredTransactions(dataSource, beanFactory,
 				"lock.correctness.backend is 'transaction', so the method's own transaction holds its lock");
 		this.rows = SingletonSupplier.of(() -> new LockRows(dataSource));
 		AutoCommitDataSource database = new AutoCommitDataSource(dataSource, Duration.ofSeconds(5));
@@ -139,7 +139,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 				Duration wait = left(request, start);
 				// Nothing can happen to the locks of a transaction that ends with them
 				tokens.add(new FencingToken((first && !rows().canLoseLocks()) ? rows().lock(name, wait, false)
-						: HeldRows.of(rows()).lock(name, wait, !first)));
+						: HeldRows.of(rows(), this.dataSource).lock(name, wait, !first)));
 			}
 			catch (DataAccessException ex) {
 				throw notLocked(request, ex, first);
