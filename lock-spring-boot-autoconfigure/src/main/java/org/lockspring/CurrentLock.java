@@ -2,6 +2,7 @@ package org.lockspring;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingToken;
@@ -104,18 +105,25 @@ public final class CurrentLock {
 
 	/**
 	 * Run a callback with a lease that was acquired elsewhere, for example on another
-	 * thread. The lease stays open.
+	 * thread. The lease stays open. An open transaction is fenced as by {@link #attach}.
 	 * @param lease the lease, which may also be a stub in a test
 	 * @param callback the callback
 	 * @param <T> the type of the result
 	 * @param <E> the type of the callback's exception
 	 * @return the result of the callback
+	 * @throws LockOutcomeUnknownException if a write is refused after an earlier one has
+	 * been committed
 	 * @throws E if the callback throws it
 	 */
 	public static <T extends @Nullable Object, E extends Throwable> T with(LockLease lease, Callback<T, E> callback)
 			throws E {
+		long commits = (lease instanceof TrackedLease tracked) ? tracked.commits() : 0;
 		try (Scope scope = attach(lease)) {
 			return callback.run();
+		}
+		catch (RuntimeException ex) {
+			throw (lease instanceof TrackedLease tracked && tracked.commits() > commits) ? tracked.outcome(ex, commits)
+					: ex;
 		}
 	}
 
@@ -136,11 +144,38 @@ public final class CurrentLock {
 	}
 
 	/**
-	 * Bind a lease to this thread until the scope is closed.
+	 * Work under a lease on this thread until the scope is closed. If a transaction is
+	 * open, it claims the fencing token now, and the lock is kept until it ends.
+	 * @param lease the lease
+	 * @return the scope, which any thread may close
+	 * @throws LockLostException if a transaction is open, and a CORRECTNESS lease has
+	 * ended
+	 * @throws org.lockspring.fencing.StaleFencingTokenException if a guard refuses the
+	 * claim
+	 */
+	public static Scope attach(LockLease lease) {
+		if (!(lease instanceof TrackedLease tracked)) {
+			return bind(lease);
+		}
+		tracked.entering();
+		Scope binding = bind(lease);
+		AtomicReference<@Nullable Thread> user = new AtomicReference<>(Thread.currentThread());
+		return () -> {
+			binding.close();
+			if (Thread.currentThread().equals(user.getAndSet(null))) {
+				tracked.left();
+			}
+		};
+	}
+
+	/**
+	 * Bind a lease to this thread, without blocking and without fencing a transaction
+	 * that is already open. This is for code that propagates a context; applications use
+	 * {@link #with}.
 	 * @param lease the lease
 	 * @return the scope, which any thread may close
 	 */
-	public static Scope attach(LockLease lease) {
+	public static Scope bind(LockLease lease) {
 		Held held = current.get();
 		if (held == null) {
 			held = new Held();

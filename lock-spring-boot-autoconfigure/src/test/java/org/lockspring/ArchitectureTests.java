@@ -2,6 +2,7 @@ package org.lockspring;
 
 import java.time.Clock;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.Deque;
 import java.util.HashSet;
@@ -73,7 +74,7 @@ class ArchitectureTests {
 	 * They do not know each other.
 	 */
 	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc");
+			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis");
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -84,7 +85,9 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.data.mongodb..", "com.mongodb..", "org.bson.."), Set.of("mongodb")),
 			Map.entry(List.of("org.springframework.r2dbc..", "io.r2dbc.."), Set.of("r2dbc")),
 			Map.entry(List.of("org.springframework.jdbc..", "javax.sql..", "java.sql.."), Set.of("jdbc")),
-			Map.entry(List.of("org.springframework.transaction.."), Set.of("transaction", "jdbc", "jpa", "r2dbc")),
+			Map.entry(List.of("org.springframework.transaction.."),
+					Set.of("transaction", "jdbc", "jpa", "r2dbc", "mybatis")),
+			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of("redis", "jdbc", "jpa")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
 			Map.entry(List.of("org.aspectj.."), Set.of("annotation")),
@@ -293,8 +296,12 @@ class ArchitectureTests {
 			layers = layers.whereLayer(feature).mayOnlyAccessLayers("core", "backend", "root", "fencing");
 		}
 		for (String entrance : ENTRANCES) {
-			layers = layers.whereLayer(entrance)
-				.mayOnlyAccessLayers("leader", "once", "assumption", "core", "root", "fencing");
+			List<String> below = new ArrayList<>(List.of("leader", "once", "assumption", "core", "root", "fencing"));
+			if (entrance.equals("jpa")) {
+				below.add("backend"); // it takes part in the transactions that a backend
+										// begins
+			}
+			layers = layers.whereLayer(entrance).mayOnlyAccessLayers(below.toArray(String[]::new));
 		}
 		return layers.ensureAllClassesAreContainedInArchitecture();
 	}

@@ -52,7 +52,7 @@ final class CoroutineLeases extends AbstractCoroutineContextElement
 		List<LockLease> missing = new ArrayList<>(this.leases);
 		missing.removeAll(CurrentLock.leases());
 		Collections.reverse(missing); // the innermost lease is bound last
-		return missing.stream().map(CurrentLock::attach).toList();
+		return missing.stream().map(CurrentLock::bind).toList();
 	}
 
 	@Override

@@ -8,6 +8,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
@@ -76,7 +77,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	/** Whether a resource has refused the fencing token. */
 	private volatile boolean stale;
 
-	private volatile boolean committed;
+	private final AtomicLong commits = new AtomicLong();
 
 	private volatile boolean fenced;
 
@@ -342,12 +343,13 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	@Override
 	public void committed(boolean fenced) {
-		this.committed = true;
+		this.commits.incrementAndGet();
 		this.fenced = fenced;
 	}
 
-	boolean hasCommitted() {
-		return this.committed;
+	@Override
+	public long commits() {
+		return this.commits.get();
 	}
 
 	/**
@@ -360,9 +362,30 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	// Critical sections
 
+	@Override
+	public void entering() {
+		if (!isBound()) {
+			this.lines.participants().forEach((participant) -> participant.entering(this));
+		}
+	}
+
+	@Override
+	public void left() {
+		if (!isBound()) {
+			this.lines.participants().forEach((participant) -> participant.leaving(this));
+		}
+	}
+
+	/** Return whether the thread has this lease or a handle of it. */
+	private boolean isBound() {
+		return CurrentLock.leases()
+			.stream()
+			.anyMatch((bound) -> bound instanceof ManagedLease managed && equals(managed.acquisition()));
+	}
+
 	/** Bind the lease to this thread until the critical section ends. */
 	CurrentLock.Scope beginSection() {
-		CurrentLock.Scope binding = CurrentLock.attach(this);
+		CurrentLock.Scope binding = CurrentLock.bind(this);
 		synchronized (this) {
 			this.sections.add(Thread.currentThread());
 			if (this.loss.isDone() && this.lines.settings().onLoss() == OnLoss.INTERRUPT) {
@@ -441,6 +464,12 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	 * @return the loss to report to this holder; {@code null} if there is none
 	 */
 	@Nullable LockLostException leave() {
+		try {
+			left();
+		}
+		catch (RuntimeException ex) {
+			lose(ex);
+		}
 		boolean last = this.holders.getAndUpdate((count) -> (count > 1) ? count - 1 : count) == 1;
 		return (last && !isKept()) ? leave(true) : reportedLoss();
 	}
@@ -538,8 +567,8 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	private void reportToken() {
 		if (!this.tokenUsed) {
 			this.observer.accept(LeaseEvent.TOKEN_UNUSED);
+			this.lines.unusedTokens().report(this.request);
 		}
-		this.lines.unusedTokens().ended(this.request, this.tokenUsed);
 	}
 
 	/**

@@ -94,6 +94,26 @@ record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Scope bin
 	}
 
 	@Override
+	public long commits() {
+		return this.lease.commits();
+	}
+
+	@Override
+	public ManagedLease acquisition() {
+		return this.lease;
+	}
+
+	@Override
+	public void entering() {
+		this.lease.entering();
+	}
+
+	@Override
+	public void left() {
+		this.lease.left();
+	}
+
+	@Override
 	public void release() {
 		this.binding.close();
 		this.section.leave(null);

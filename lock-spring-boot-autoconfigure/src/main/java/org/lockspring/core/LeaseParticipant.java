@@ -84,6 +84,22 @@ public interface LeaseParticipant {
 	}
 
 	/**
+	 * Called before a thread works under a lease that was acquired elsewhere or earlier.
+	 * An exception reaches the caller.
+	 * @param lease the lease, which is not bound to the thread yet
+	 */
+	default void entering(ManagedLease lease) {
+	}
+
+	/**
+	 * Called when the calling thread has finished its work under a lease, before any
+	 * release. An exception means that this work is lost.
+	 * @param lease the lease, which is no longer bound to the thread
+	 */
+	default void leaving(LockLease lease) {
+	}
+
+	/**
 	 * Called when the last critical section of the lease has ended. Not called if the
 	 * critical section has closed the lease itself.
 	 * @param lease the lease

@@ -164,7 +164,7 @@ public class LockRegistry implements AopInfrastructureBean {
 		private boolean acquire(Duration waitTime) {
 			Optional<LockLease> lease = this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime));
 			lease.ifPresent((acquired) -> this.registry.holds.get()
-				.add(new Hold(this.request.key(), acquired, CurrentLock.attach(acquired))));
+				.add(new Hold(this.request.key(), acquired, CurrentLock.bind(acquired))));
 			return lease.isPresent();
 		}
 

@@ -169,7 +169,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public LockLease acquire(LockRequest request) {
 		HeldLease lease = this.leases.obtainToHandOut(request);
-		return new LeaseHandle(lease, CurrentLock.attach(lease));
+		return new LeaseHandle(lease, CurrentLock.bind(lease));
 	}
 
 	@Override

@@ -11,7 +11,6 @@ import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
-import org.lockspring.fencing.StaleFencingTokenException;
 
 /**
  * A critical section and the leases that it holds, one for each key. It leaves them once,
@@ -25,6 +24,9 @@ final class LockedSection {
 
 	private final List<HeldLease> leases;
 
+	/** The commits under each lease before this section, which may share it. */
+	private final long[] commitsBefore;
+
 	private final AtomicBoolean left = new AtomicBoolean();
 
 	/**
@@ -35,6 +37,7 @@ final class LockedSection {
 	LockedSection(LockLease lease, List<HeldLease> leases) {
 		this.lease = lease;
 		this.leases = leases;
+		this.commitsBefore = leases.stream().mapToLong(HeldLease::commits).toArray();
 	}
 
 	LockedSection(HeldLease lease) {
@@ -76,7 +79,7 @@ final class LockedSection {
 			}
 			LockLostException lost = held.leave();
 			if (outcome != null) {
-				outcome = explain(held, outcome);
+				outcome = explain(held, outcome, this.commitsBefore[i]);
 				suppress(lost, outcome);
 			}
 			else if (lost != null && held.mode() == LockMode.CORRECTNESS && !held.isFenced()) {
@@ -96,16 +99,13 @@ final class LockedSection {
 	 * loss of the lock has caused the failure, the caller must not conclude that nothing
 	 * was committed.
 	 */
-	private static Throwable explain(HeldLease held, Throwable failure) {
+	private static Throwable explain(HeldLease held, Throwable failure, long commitsBefore) {
 		RuntimeException refusal = held.refusal();
 		if (refusal != null && !refusal.equals(failure)) {
 			refusal.addSuppressed(failure);
-			return refusal;
+			return held.outcome(refusal, commitsBefore);
 		}
-		boolean lost = failure instanceof LockLostException || failure instanceof StaleFencingTokenException;
-		return (lost && held.hasCommitted()) ? new LockOutcomeUnknownException(failure.getMessage()
-				+ ". An earlier transaction of the critical section has committed. Check the data before you repeat "
-				+ "the call, or do everything in one transaction", failure) : failure;
+		return (failure instanceof RuntimeException unchecked) ? held.outcome(unchecked, commitsBefore) : failure;
 	}
 
 	/** Leave the locks if nobody waits for the result of the critical section. */
@@ -128,8 +128,9 @@ final class LockedSection {
 
 	static LockOutcomeUnknownException outcomeUnknown(LockLostException lost) {
 		return new LockOutcomeUnknownException(lost.getMessage()
-				+ ". The critical section has ended, and no fenced transaction protects what it did: nothing was "
-				+ "rolled back. Check the data before you repeat the call", lost);
+				+ ". The critical section has ended, and nothing was rolled back. Fenced transactions that it has "
+				+ "committed are valid, but another holder may have overlapped with anything else that it did. "
+				+ "Check the data before you repeat the call", lost);
 	}
 
 }

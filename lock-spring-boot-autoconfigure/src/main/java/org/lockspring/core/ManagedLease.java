@@ -3,9 +3,9 @@ package org.lockspring.core;
 import java.util.concurrent.CompletionStage;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
+import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
 
 /**
@@ -15,7 +15,7 @@ import org.lockspring.fencing.FencingToken;
  *
  * @since 0.1.0
  */
-public interface ManagedLease extends LockLease {
+public interface ManagedLease extends TrackedLease {
 
 	/**
 	 * Return the request that was granted.
@@ -54,6 +54,14 @@ public interface ManagedLease extends LockLease {
 	}
 
 	/**
+	 * Return the lease that this object stands for.
+	 * @return the same object for all handles of one acquisition
+	 */
+	default ManagedLease acquisition() {
+		return this;
+	}
+
+	/**
 	 * Return the loss of the lease.
 	 * @return a stage that completes as soon as the lease is lost, on a thread that must
 	 * not be blocked; it never completes if the lock is released before
@@ -87,11 +95,7 @@ public interface ManagedLease extends LockLease {
 		lose(reason);
 	}
 
-	/**
-	 * Note that a transaction of the critical section has committed.
-	 * @param fenced whether the critical section consists of it, and a guard has checked
-	 * the fencing token in it
-	 */
+	@Override
 	default void committed(boolean fenced) {
 	}
 

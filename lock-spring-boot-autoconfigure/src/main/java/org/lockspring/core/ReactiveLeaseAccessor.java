@@ -39,7 +39,7 @@ public final class ReactiveLeaseAccessor implements ThreadLocalAccessor<List<Loc
 		setValue();
 		List<LockLease> outermostFirst = new ArrayList<>(leases);
 		Collections.reverse(outermostFirst);
-		current.set(new Bound(leases, outermostFirst.stream().map(CurrentLock::attach).toList()));
+		current.set(new Bound(leases, outermostFirst.stream().map(CurrentLock::bind).toList()));
 	}
 
 	/** Unbind the leases. */

@@ -46,7 +46,7 @@ record ReactiveLeases(List<LockLease> leases) {
 	<T extends @Nullable Object> T with(Supplier<T> action) {
 		List<CurrentLock.Scope> scopes = new ArrayList<>(this.leases.size());
 		for (int i = this.leases.size() - 1; i >= 0; i--) {
-			scopes.add(0, CurrentLock.attach(this.leases.get(i)));
+			scopes.add(0, CurrentLock.bind(this.leases.get(i)));
 		}
 		try {
 			return action.get();

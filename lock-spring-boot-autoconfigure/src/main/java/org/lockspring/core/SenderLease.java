@@ -1,10 +1,13 @@
 package org.lockspring.core;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -27,9 +30,12 @@ final class SenderLease implements ManagedLease {
 
 	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
 
-	private volatile boolean committed;
+	private final AtomicLong commits = new AtomicLong();
 
-	SenderLease(String key, String name, FencingToken token) {
+	private final List<? extends LeaseParticipant> participants;
+
+	SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants) {
+		this.participants = participants;
 		this.request = LockRequest.of(key).withMode(LockMode.CORRECTNESS);
 		this.name = name;
 		this.token = token;
@@ -143,12 +149,31 @@ final class SenderLease implements ManagedLease {
 
 	@Override
 	public void committed(boolean fenced) {
-		this.committed = true;
+		this.commits.incrementAndGet();
+	}
+
+	@Override
+	public long commits() {
+		return this.commits.get();
+	}
+
+	@Override
+	public void entering() {
+		if (!CurrentLock.leases().contains(this)) {
+			this.participants.forEach((participant) -> participant.entering(this));
+		}
+	}
+
+	@Override
+	public void left() {
+		if (!CurrentLock.leases().contains(this)) {
+			this.participants.forEach((participant) -> participant.leaving(this));
+		}
 	}
 
 	/** Return whether a transaction has committed under this lease. */
 	boolean hasCommitted() {
-		return this.committed;
+		return commits() > 0;
 	}
 
 	/** Do nothing: the sender releases the lock. */

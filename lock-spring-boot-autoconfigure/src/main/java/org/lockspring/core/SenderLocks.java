@@ -126,12 +126,12 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	private static <T extends @Nullable Object, E extends Throwable> T call(List<SenderLease> entered,
 			SenderLease innermost, LockCallback<T, E> callback) throws E {
-		List<CurrentLock.Scope> scopes = entered.stream().map(CurrentLock::attach).toList();
-		try {
+		if (entered.isEmpty()) {
 			return callback.doWithLock(innermost);
 		}
-		finally {
-			scopes.forEach(CurrentLock.Scope::close);
+		SenderLease outermost = entered.get(0);
+		try (CurrentLock.Scope leaving = outermost::left; CurrentLock.Scope binding = CurrentLock.bind(outermost)) {
+			return call(entered.subList(1, entered.size()), innermost, callback);
 		}
 	}
 
@@ -163,7 +163,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 				.filter((lease) -> lease instanceof SenderLease held && held.isOf(resource, token))
 				.map(SenderLease.class::cast)
 				.findFirst()
-				.orElseGet(() -> new SenderLease(resource, this.names.of(resource), token));
+				.orElseGet(() -> new SenderLease(resource, this.names.of(resource), token, this.participants.get()));
 		}).toList();
 	}
 

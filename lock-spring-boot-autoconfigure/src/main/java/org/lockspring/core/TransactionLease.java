@@ -1,20 +1,21 @@
 package org.lockspring.core;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
 
 /**
  * The lease of a lock that belongs to a transaction. Nothing can end it before the
  * transaction does.
  */
-final class TransactionLease implements LockLease {
+final class TransactionLease implements TrackedLease {
 
 	/** No lease of a store lasts longer. */
 	private static final Duration LONGEST = Duration.ofDays(365);
@@ -26,6 +27,8 @@ final class TransactionLease implements LockLease {
 	private final FencingToken token;
 
 	private final Thread thread = Thread.currentThread();
+
+	private final AtomicLong commits = new AtomicLong();
 
 	private volatile boolean ended;
 
@@ -94,6 +97,16 @@ final class TransactionLease implements LockLease {
 							+ "', and this thread cannot join that",
 					"Do everything in one thread, or set lock.correctness.backend to another backend");
 		}
+	}
+
+	@Override
+	public void committed(boolean fenced) {
+		this.commits.incrementAndGet();
+	}
+
+	@Override
+	public long commits() {
+		return this.commits.get();
 	}
 
 	void end() {

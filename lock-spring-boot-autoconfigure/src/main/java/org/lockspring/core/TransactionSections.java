@@ -70,18 +70,20 @@ final class TransactionSections {
 			.toList();
 		observers.forEach((observer) -> observer.accept(LeaseEvent.WAITING));
 		AtomicBoolean acquired = new AtomicBoolean();
+		List<TransactionLease> leases = new ArrayList<>();
 		LeaseEvent end = LeaseEvent.RELEASED;
 		try {
 			return this.locks.execute((callback instanceof MethodCallback<T, E> call)
 					? new TransactionLocks.Call(call.method(), call.type()) : null, requests, (tokens) -> {
 						acquired.set(true);
 						observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
-						return run(requests, tokens, callback);
+						return run(requests, tokens, leases, callback);
 					});
 		}
 		catch (Throwable ex) {
 			end = outcome(ex, acquired.get());
-			throw ex;
+			throw (ex instanceof RuntimeException failure && !leases.isEmpty()) ? leases.get(0).outcome(failure, 0)
+					: ex;
 		}
 		finally {
 			LeaseEvent event = end;
@@ -100,10 +102,10 @@ final class TransactionSections {
 	}
 
 	private <T extends @Nullable Object, E extends Throwable> T run(SortedMap<String, LockRequest> requests,
-			List<FencingToken> tokens, LockCallback<T, E> callback) throws E {
-		List<TransactionLease> leases = new ArrayList<>();
+			List<FencingToken> tokens, List<TransactionLease> leases, LockCallback<T, E> callback) throws E {
+
 		requests.forEach((name, request) -> leases.add(new TransactionLease(request, name, tokens.get(leases.size()))));
-		List<CurrentLock.Scope> scopes = leases.stream().map(CurrentLock::attach).toList();
+		List<CurrentLock.Scope> scopes = leases.stream().map(CurrentLock::bind).toList();
 		try {
 			this.participants.forEach((participant) -> leases.forEach(participant::locked));
 			return callback.doWithLock(leases.get(leases.size() - 1));
@@ -111,6 +113,7 @@ final class TransactionSections {
 		finally {
 			leases.forEach(TransactionLease::end);
 			scopes.forEach(CurrentLock.Scope::close);
+			this.participants.forEach((participant) -> leases.forEach(participant::leaving));
 		}
 	}
 

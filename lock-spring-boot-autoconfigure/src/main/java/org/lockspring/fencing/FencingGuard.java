@@ -1,5 +1,7 @@
 package org.lockspring.fencing;
 
+import java.util.SortedMap;
+
 /**
  * Guards a resource: remembers its newest fencing token and refuses older ones.
  * <p>
@@ -93,6 +95,38 @@ public interface FencingGuard {
 	 * resources
 	 */
 	default boolean supportsProbe() {
+		return false;
+	}
+
+	/**
+	 * Remember a token in the current transaction, which commits under the claim of
+	 * another, open transaction. That one may still roll back, and undo its claim. Must
+	 * not wait for it.
+	 * @param resource the name of the resource
+	 * @param token the token of the caller's lease
+	 * @throws StaleFencingTokenException if a newer token has been remembered in this way
+	 */
+	default void recordCommit(String resource, FencingToken token) {
+	}
+
+	/**
+	 * Compare a token with those of {@link #recordCommit}, before the current transaction
+	 * commits.
+	 * @param resource the name of the resource
+	 * @param token the token of the caller's lease
+	 * @throws StaleFencingTokenException if one of them is newer
+	 */
+	default void checkCommits(String resource, FencingToken token) {
+	}
+
+	/**
+	 * Commit what the callbacks of a completed transaction have written on its
+	 * connection, if that would otherwise be committed later, without the lock.
+	 * @param tokens the tokens that must be accepted, by the name of the resource
+	 * @return whether anything may have been committed
+	 * @throws RuntimeException if a token is not accepted; the writes are rolled back
+	 */
+	default boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
 		return false;
 	}
 

@@ -50,17 +50,19 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		this.purpose = purpose;
 		setBeanFactory(beanFactory);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
-		setTransactionAttributeSource((method, type) -> attribute(new Call(method, Objects.requireNonNull(type))));
+		setTransactionAttributeSource((method, type) -> attribute(new Call(method, Objects.requireNonNull(type)),
+				OpenTransaction.hasCompleted(dataSource)));
 	}
 
-	private EarlyTransaction attribute(Call call) {
+	private EarlyTransaction attribute(Call call, boolean afterCompletion) {
 		TransactionAttributeSource source = Objects.requireNonNull(getBeanFactory())
 			.getBeanProvider(TransactionAttributeSource.class)
 			.getIfAvailable();
 		TransactionAttribute declared = (source != null) ? source.getTransactionAttribute(call.method(), call.type())
 				: null;
 		// All callbacks share one method, but an inner one is another call
-		return new EarlyTransaction(call, declared, call.equals(UNDECLARED) ? null : begunFor(call.method()));
+		return new EarlyTransaction(call, declared, call.equals(UNDECLARED) ? null : begunFor(call.method()),
+				afterCompletion);
 	}
 
 	/**
@@ -81,6 +83,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	<T extends @Nullable Object> T run(@Nullable Call call, Supplier<List<FencingToken>> locks, Section<T> section)
 			throws Throwable {
 		Call declaring = (call != null) ? call : UNDECLARED;
+		TrailingWrites.end(this.dataSource);
 		List<CallerContext.Scope> scopes = new ArrayList<>();
 		try {
 			this.contexts.obtain().forEach((context) -> scopes.addAll(context.protect()));
@@ -130,7 +133,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	 * @throws InvalidLockDefinitionException if it cannot
 	 */
 	void validate(Call call) {
-		TransactionAttribute attribute = attribute(call);
+		TransactionAttribute attribute = attribute(call, false);
 		String problem = switch (attribute.getPropagationBehavior()) {
 			case TransactionDefinition.PROPAGATION_REQUIRES_NEW -> "REQUIRES_NEW begins a second transaction";
 			case TransactionDefinition.PROPAGATION_NOT_SUPPORTED, TransactionDefinition.PROPAGATION_NEVER ->

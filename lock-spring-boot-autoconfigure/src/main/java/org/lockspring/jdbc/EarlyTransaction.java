@@ -27,6 +27,8 @@ final class EarlyTransaction extends DelegatingTransactionAttribute {
 
 	private final @Nullable EarlyTransaction outer;
 
+	private final boolean afterCompletion;
+
 	private boolean methodObserved;
 
 	private boolean rollbackRequested;
@@ -39,12 +41,16 @@ final class EarlyTransaction extends DelegatingTransactionAttribute {
 	 * Create the attributes.
 	 * @param declared those of the method, if it is transactional
 	 * @param outer the transaction that the library has already begun for this method
+	 * @param afterCompletion whether the caller is a callback of a completed transaction,
+	 * which nothing can join
 	 */
-	EarlyTransaction(Call call, @Nullable TransactionAttribute declared, @Nullable EarlyTransaction outer) {
+	EarlyTransaction(Call call, @Nullable TransactionAttribute declared, @Nullable EarlyTransaction outer,
+			boolean afterCompletion) {
 		super((declared != null) ? declared : new DefaultTransactionAttribute());
 		this.call = call;
 		this.declared = declared;
 		this.outer = outer;
+		this.afterCompletion = afterCompletion;
 	}
 
 	boolean isFor(Method method) {
@@ -71,6 +77,9 @@ final class EarlyTransaction extends DelegatingTransactionAttribute {
 
 	@Override
 	public int getPropagationBehavior() {
+		if (this.afterCompletion) {
+			return PROPAGATION_REQUIRES_NEW;
+		}
 		int propagation = super.getPropagationBehavior();
 		return (propagation == PROPAGATION_SUPPORTS || (propagation == PROPAGATION_NESTED && this.outer != null))
 				? PROPAGATION_REQUIRED : propagation;

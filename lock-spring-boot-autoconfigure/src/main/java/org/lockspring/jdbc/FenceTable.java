@@ -95,6 +95,15 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 		}
 	}
 
+	/** Return whether the transaction sees a newer token, without locking its row. */
+	boolean hasNewer(String resource, FencingToken token) {
+		// At SERIALIZABLE, a scan would conflict with the claims of all other locks
+		String unlessSerializable = (this.dialect == JdbcDialect.POSTGRESQL)
+				? " AND current_setting('transaction_isolation') <> 'serializable'" : "";
+		return !this.jdbc.queryForList(SELECT + " AND token > :token" + unlessSerializable, row(resource, token))
+			.isEmpty();
+	}
+
 	void require() {
 		this.jdbc.queryForList(SELECT, Map.of("resource", this.dialect.key("")));
 	}

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 
 import javax.sql.DataSource;
@@ -47,6 +48,11 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * The default time for which the row of a lock remains after its last use.
 	 */
 	public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
+
+	/**
+	 * The suffix of the row for {@link #recordCommit}. No name of a lock ends with it.
+	 */
+	private static final String COMMITS = ":commit";
 
 	private final DataSource dataSource;
 
@@ -185,6 +191,24 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 				false);
 	}
 
+	@Override
+	public void recordCommit(String resource, FencingToken token) {
+		claimInTransaction(this.dataSource, resource + COMMITS, token, false);
+	}
+
+	@Override
+	public void checkCommits(String resource, FencingToken token) {
+		if (this.table.obtain().hasNewer(resource + COMMITS, token)) {
+			recordCommit(resource, token); // explains the refusal
+		}
+	}
+
+	@Override
+	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
+		return TrailingWrites.commit(this.dataSource, (transaction) -> tokens
+			.forEach((resource, token) -> claimInTransaction(transaction, resource, token, false)));
+	}
+
 	/**
 	 * Return the driver's connection, which two threads can use, unlike the pool's
 	 * wrapper.
@@ -254,6 +278,20 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	}
 
 	/**
+	 * Return whether another guard uses the same table, even through another pool.
+	 * @param other another guard
+	 * @return whether both have the same data source, or the same URL, catalog and schema
+	 * @throws DataAccessException if a database does not answer
+	 */
+	public boolean guardsSameDatabaseAs(JdbcFencingGuard other) {
+		ConnectionCallback<String> location = (
+				connection) -> connection.getMetaData().getURL().replaceFirst("[?;].*", "") + " "
+						+ connection.getCatalog() + " " + connection.getSchema();
+		return this.dataSource.equals(other.dataSource)
+				|| withConnection(location).equals(other.withConnection(location));
+	}
+
+	/**
 	 * Check that the table exists.
 	 * @throws LockUnavailableException if it does not exist, or cannot be used
 	 * @throws DataAccessException if the database does not answer
@@ -294,8 +332,12 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	private FenceTable table(DataSource connections) {
 		JdbcTemplate jdbc = new JdbcTemplate(connections);
-		jdbc.setQueryTimeout((int) Math.ceil(this.claimTimeout.toNanos() / 1e9));
-		return new FenceTable(jdbc, this.namespace, this.owners, equals(this.senders));
+		FenceTable created = new FenceTable(jdbc, this.namespace, this.owners, equals(this.senders));
+		// H2 would keep the timeout on the connection. Its own lock timeout ends a wait
+		if (created.dialect() != JdbcDialect.H2) {
+			jdbc.setQueryTimeout((int) Math.ceil(this.claimTimeout.toNanos() / 1e9));
+		}
+		return created;
 	}
 
 	private void use(DataSource connections, Consumer<FenceTable> statements) {

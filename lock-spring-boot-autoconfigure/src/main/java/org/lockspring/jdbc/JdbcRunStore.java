@@ -114,8 +114,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	 * If the database refuses the run because of a deadlock or an old snapshot, the
 	 * transaction begins again. The work has not begun yet. A transaction that was open
 	 * before cannot begin again, so its caller receives the exception.
-	 * @throws InvalidLockDefinitionException if the open transaction is read-only, has
-	 * ended, or uses another data source
+	 * @throws InvalidLockDefinitionException if the open transaction is read-only, or
+	 * uses another data source
 	 * @throws LockLostException if the transaction no longer contains the run when the
 	 * work has ended, which only a caught deadlock exception can cause. Nothing is
 	 * committed
@@ -239,10 +239,10 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		/** Add the run, unless another one has done the work. */
 		List<FencingToken> begin() {
 			if (!OpenTransaction.canWrite(JdbcRunStore.this.dataSource)) {
-				throw new InvalidLockDefinitionException("Lock " + LockRequest.describe(this.run.key()),
-						"the transaction '" + TransactionSynchronizationManager.getCurrentTransactionName()
-								+ "' cannot remember that its work is done: it is read-only, it has ended and runs its "
-								+ "callbacks, or it uses another data source",
+				throw new InvalidLockDefinitionException("Lock " + LockRequest
+					.describe(this.run.key()), "the transaction '"
+							+ TransactionSynchronizationManager.getCurrentTransactionName()
+							+ "' cannot remember that its work is done: it is read-only, or it uses another data source",
 						"Call the method outside of that transaction, or set lock.fencing.jdbc.data-source to its "
 								+ "DataSource bean");
 			}

@@ -90,8 +90,8 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * because of a deadlock, the transaction begins again. The critical section has not
 	 * run yet. A transaction that was open before cannot begin again, so its caller
 	 * receives the exception.
-	 * @throws InvalidLockDefinitionException if the open transaction is read-only, has
-	 * ended, or uses another data source
+	 * @throws InvalidLockDefinitionException if the open transaction is read-only, or
+	 * uses another data source
 	 * @throws LockUnavailableException if the database does not execute the statement,
 	 * for example because the table is missing
 	 * @throws LockLostException if the transaction has lost the lock before its commit,
@@ -127,8 +127,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		if (!OpenTransaction.canWrite(this.dataSource)) {
 			throw new InvalidLockDefinitionException("Lock " + locks.values().iterator().next().description(),
 					"the open transaction '" + TransactionSynchronizationManager.getCurrentTransactionName()
-							+ "' cannot hold it: it is read-only, it has ended and runs its callbacks, or it uses "
-							+ "another data source than the locks",
+							+ "' cannot hold it: it is read-only, or it uses " + "another data source than the locks",
 					"Acquire the lock before that transaction begins or in a new one, or set "
 							+ "lock.fencing.jdbc.data-source to its DataSource bean");
 		}

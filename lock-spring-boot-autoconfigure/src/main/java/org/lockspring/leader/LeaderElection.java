@@ -16,6 +16,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
@@ -153,8 +154,9 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 						return current.isCurrent() ? callback.doWithLock(lease) : null;
 					}));
 		}
-		catch (LockException ex) {
-			if (begun.get()) {
+		catch (LockException | StaleFencingTokenException ex) {
+			// A leader whose claim has timed out must not skip its work silently
+			if (begun.get() || current.isCurrent()) {
 				throw ex;
 			}
 			return Optional.empty();

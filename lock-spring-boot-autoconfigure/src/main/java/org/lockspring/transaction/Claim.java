@@ -1,12 +1,15 @@
 package org.lockspring.transaction;
 
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
@@ -23,11 +26,18 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * that the first one has locked, and the first one may be waiting for the second. The
  * second transaction relies on the first claim instead, and ensures when it commits that
  * this claim is still in force.
+ * <p>
+ * If no earlier claim has been committed, a rollback of the first transaction would make
+ * the guard forget a token under which the second one has committed. The second one
+ * therefore records its commit, and the token is claimed again after the rollback.
  */
 final class Claim {
 
 	/** How long to wait for the connection of another thread, in seconds. */
 	private static final long MAX_WAIT = 10;
+
+	/** After how many milliseconds that connection counts as busy. */
+	private static final long BUSY = 50;
 
 	private static final int ALL_COMMITS = Integer.MAX_VALUE;
 
@@ -46,6 +56,25 @@ final class Claim {
 	/** A transaction of another thread that commits under this claim has a permit. */
 	private final Semaphore commits = new Semaphore(ALL_COMMITS);
 
+	private final Basis basis;
+
+	/** Asks the store whether the lease still holds the lock. */
+	private final BooleanSupplier confirmed;
+
+	/** Whether transactions of several threads use one claim, and this is one of them. */
+	private volatile boolean shared;
+
+	/**
+	 * Whether another transaction may have committed under this claim, and recorded it.
+	 */
+	private volatile boolean recorded;
+
+	/** The claim for which this transaction records its commit. */
+	private @Nullable Claim recordsFor;
+
+	/** Repetitions that wait for the connection, which must not be returned before. */
+	private final Queue<CompletableFuture<Void>> repetitions = new ConcurrentLinkedQueue<>();
+
 	private boolean made;
 
 	/** Whether the claim was the first statement of its transaction. */
@@ -61,7 +90,9 @@ final class Claim {
 	/** The claim of another thread under which this transaction commits. */
 	private @Nullable Claim reliedOn;
 
-	Claim(Key key, ConcurrentMap<Key, Claim> openClaims) {
+	Claim(Key key, ConcurrentMap<Key, Claim> openClaims, Basis basis, BooleanSupplier confirmed) {
+		this.basis = basis;
+		this.confirmed = confirmed;
 		this.key = key;
 		this.openClaims = openClaims;
 	}
@@ -71,10 +102,19 @@ final class Claim {
 	 * @param hasRead whether the transaction may have read data already
 	 */
 	void make(boolean hasRead) {
-		if (findOther(Claim::isOpen) == null) {
+		Claim other = findOther(Claim::isOpen);
+		if (other == null) {
 			this.first = !hasRead;
 			claim(hasRead);
 		}
+		else if (!other.isOfThisThread()) {
+			this.shared = true;
+			other.shared = true;
+		}
+	}
+
+	boolean isShared() {
+		return this.shared;
 	}
 
 	/**
@@ -136,21 +176,26 @@ final class Claim {
 		return this.thread == Thread.currentThread();
 	}
 
-	/** Ensure right before the commit that the claim is in force until {@link #end()}. */
+	/** Ensure right before the commit that the claim is in force until {@link #end}. */
 	void repeat() {
+		Claim other = this.made ? null : findOther(Claim::beginCommit);
 		if (this.made) {
 			if (!this.first || !this.key.guard().keepsFirstClaim()) {
 				this.key.guard().claim(this.key.resource(), this.key.token());
 			}
 		}
-		else {
-			Claim other = findOther(Claim::beginCommit);
-			if (other == null) {
-				claim(false);
-			}
-			else if (!other.isOfThisThread()) {
-				this.reliedOn = other;
-			}
+		else if (other == null) {
+			claim(false);
+		}
+		else if (!other.isOfThisThread()) {
+			this.reliedOn = other;
+		}
+		if (other != null && other.basis != Basis.CLAIMED && !other.recorded) {
+			this.key.guard().recordCommit(this.key.resource(), this.key.token());
+			this.recordsFor = other;
+		}
+		else if (this.basis != Basis.NOTHING_READ) {
+			this.key.guard().checkCommits(this.key.resource(), this.key.token());
 		}
 		complete();
 	}
@@ -169,6 +214,14 @@ final class Claim {
 		}
 		CompletableFuture<Void> repeated = CompletableFuture.runAsync(this.repetition,
 				inner ? Runnable::run : OTHER_THREADS);
+		if (isBusy(repeated) && this.confirmed.getAsBoolean()) {
+			// The connection may be waiting for a row of the committing transaction. The
+			// store
+			// confirms that there is no later holder, and the claim keeps one out from
+			// now on
+			this.repetitions.add(repeated);
+			return true;
+		}
 		try {
 			repeated.copy().orTimeout(MAX_WAIT, TimeUnit.SECONDS).join();
 			return true;
@@ -189,6 +242,10 @@ final class Claim {
 		}
 	}
 
+	private static boolean isBusy(CompletableFuture<Void> repeated) {
+		return repeated.handle((done, failure) -> false).completeOnTimeout(true, BUSY, TimeUnit.MILLISECONDS).join();
+	}
+
 	/**
 	 * Called when the transaction is about to end. Waits for the transactions of other
 	 * threads that commit under this claim. From now on, only inner transactions can rely
@@ -198,11 +255,25 @@ final class Claim {
 		if (this.made && !this.completing) {
 			this.completing = true;
 			this.commits.acquireUninterruptibly(ALL_COMMITS);
+			this.repetitions.forEach((repeated) -> repeated.handle((done, failure) -> true).join());
+		}
+	}
+
+	/**
+	 * Claim again after a rollback, if the token must not be forgotten.
+	 * @param continues whether the critical section goes on after the transaction
+	 */
+	void restore(boolean continues) {
+		if (this.made && this.refusal == null && (this.recorded || continues)) {
+			this.key.guard().claim(this.key.resource(), this.key.token());
 		}
 	}
 
 	/** Called when the transaction has ended. */
-	void end() {
+	void end(boolean committed) {
+		if (committed && this.recordsFor != null) {
+			this.recordsFor.recorded = true;
+		}
 		this.openClaims.remove(this.key, this);
 		if (this.reliedOn != null) {
 			this.reliedOn.commits.release();
@@ -212,6 +283,20 @@ final class Claim {
 
 	/** The token of a lease, the guard that checks it, and who claims it. */
 	record Key(FencingGuard guard, String resource, FencingToken token, @Nullable Object claimant) {
+
+	}
+
+	/** What has happened under the lease before a claim. */
+	enum Basis {
+
+		/** The token has been claimed and committed. */
+		CLAIMED,
+
+		/** This may be the only claim. */
+		UNCLAIMED,
+
+		/** As {@link #UNCLAIMED}, and no data has been read that could be stale. */
+		NOTHING_READ
 
 	}
 

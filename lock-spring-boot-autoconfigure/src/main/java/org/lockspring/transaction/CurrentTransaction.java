@@ -1,38 +1,88 @@
 package org.lockspring.transaction;
 
+import java.util.Optional;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.Ordered;
+import org.springframework.core.PriorityOrdered;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The transaction on the current thread.
+ * The transaction on the current thread. Spring reports it as active until its callbacks
+ * have returned, and lets their code join it, so this class follows its phases.
  */
-final class CurrentTransaction {
+final class CurrentTransaction implements TransactionSynchronization, PriorityOrdered {
 
-	private static final TransactionSynchronization COMPLETING = new TransactionSynchronization() {
-	};
+	private static final ThreadLocal<@Nullable CurrentTransaction> innermost = new ThreadLocal<>();
 
-	private CurrentTransaction() {
+	private final TransactionStatus status;
+
+	private final @Nullable CurrentTransaction outer = get();
+
+	private boolean completing;
+
+	private CurrentTransaction(TransactionStatus status) {
+		this.status = status;
 	}
 
-	/**
-	 * Return whether a transaction is open and does not commit yet. In
-	 * {@code afterCommit}, it has ended although Spring still reports it as active.
-	 */
+	static void begun(TransactionStatus status) {
+		if (TransactionSynchronizationManager.isSynchronizationActive()) {
+			CurrentTransaction begun = new CurrentTransaction(status);
+			TransactionSynchronizationManager.registerSynchronization(begun);
+			innermost.set(begun);
+		}
+	}
+
+	static void ended(TransactionExecution transaction) {
+		CurrentTransaction current = get();
+		if (current != null && current.status.equals(transaction)) {
+			current.remove();
+		}
+	}
+
+	private static @Nullable CurrentTransaction get() {
+		CurrentTransaction current = innermost.get();
+		// The exception of another listener may have hidden the end
+		while (current != null && current.status.isCompleted()) {
+			current.remove();
+			current = current.outer;
+		}
+		return current;
+	}
+
+	private void remove() {
+		TransactionSynchronizationManager.unbindResourceIfPossible(this.status);
+		innermost.set(this.outer);
+	}
+
+	/** Return whether a transaction is open and does not commit yet. */
 	static boolean isOpen() {
 		return TransactionSynchronizationManager.isActualTransactionActive()
-				&& TransactionSynchronizationManager.isSynchronizationActive()
-				&& !TransactionSynchronizationManager.getSynchronizations().contains(COMPLETING);
+				&& TransactionSynchronizationManager.isSynchronizationActive() && !isCompleting();
 	}
 
-	/**
-	 * Remember that the transaction is about to commit. The mark is suspended and removed
-	 * together with the transaction.
-	 */
-	static void markCompleting() {
-		if (TransactionSynchronizationManager.isSynchronizationActive()) {
-			TransactionSynchronizationManager.registerSynchronization(COMPLETING);
+	/** Return whether a transaction commits, or runs its callbacks. */
+	static boolean isCompleting() {
+		CurrentTransaction current = get();
+		return current != null && current.completing;
+	}
+
+	/** Return the status, unless the manager has no listeners. */
+	static Optional<TransactionStatus> status() {
+		return Optional.ofNullable(get())
+			.filter((current) -> callbacks(CurrentTransaction.class).anyMatch(current::equals))
+			.map((current) -> current.status);
+	}
+
+	/** Remember that the transaction is about to commit. */
+	static void markCompleting(TransactionExecution transaction) {
+		CurrentTransaction current = get();
+		if (current != null && current.status.equals(transaction)) {
+			current.completing = true;
 		}
 	}
 
@@ -43,6 +93,25 @@ final class CurrentTransaction {
 					.stream()
 					.filter(type::isInstance)
 					.map(type::cast);
+	}
+
+	@Override
+	public int getOrder() {
+		return Ordered.HIGHEST_PRECEDENCE;
+	}
+
+	@Override
+	public void afterCommit() {
+		afterCompletion(STATUS_COMMITTED);
+	}
+
+	@Override
+	public void afterCompletion(int outcome) {
+		this.completing = true;
+		// Tells the JDBC support which connection has no transaction any more
+		if (!this.status.isCompleted() && !TransactionSynchronizationManager.hasResource(this.status)) {
+			TransactionSynchronizationManager.bindResource(this.status, this);
+		}
 	}
 
 }

@@ -1,9 +1,13 @@
 package org.lockspring.transaction;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -18,10 +22,11 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Keeps a lock that was acquired inside an open transaction until the transaction has
- * completed, including its callbacks such as {@code @TransactionalEventListener}. Another
- * caller could otherwise acquire the lock and still read the old data. The lock is also
- * kept if the lease is closed while the transaction is suspended, or by another thread.
+ * Keeps a lock that was acquired or entered inside an open transaction until the
+ * transaction has completed, including its callbacks such as
+ * {@code @TransactionalEventListener}. Another caller could otherwise acquire the lock
+ * and still read the old data. The lock is also kept if the lease is closed while the
+ * transaction is suspended, or by another thread.
  *
  * @since 0.1.0
  */
@@ -29,7 +34,7 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 	private static final Log logger = LogFactory.getLog(DeferredRelease.class);
 
-	private final Map<ManagedLease, TransactionLease> leases = new ConcurrentHashMap<>();
+	private final Map<ManagedLease, Users> leases = new ConcurrentHashMap<>();
 
 	private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
@@ -45,15 +50,21 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 	}
 
 	@Override
-	public boolean keep(ManagedLease lease, Runnable release) {
-		// Atomic, because the transaction may complete in another thread
-		TransactionLease found = this.leases.computeIfPresent(lease, (key, present) -> present.keep(release));
-		if (found == null) {
-			if (!CurrentTransaction.isOpen()) {
-				return false;
-			}
-			found = register(lease).keep(release);
+	public void entering(ManagedLease lease) {
+		if (CurrentTransaction.callbacks(TransactionLease.class).noneMatch((found) -> found.lease.equals(lease))) {
+			acquired(lease);
 		}
+	}
+
+	@Override
+	public boolean keep(ManagedLease lease, Runnable release) {
+		entering(lease);
+		// Atomic, because a transaction may complete in another thread
+		Users users = this.leases.computeIfPresent(lease, (key, present) -> new Users(present.transactions(), release));
+		if (users == null) {
+			return false;
+		}
+		TransactionLease found = users.transactions().get(0);
 		if (this.reported.add(found.transaction)) {
 			logger.warn(("Lock %s ends inside the open transaction '%s' and is kept until that completes. "
 					+ "Callers that wait for a lock inside a transaction also occupy their connections: they can use up "
@@ -66,7 +77,13 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 	@Override
 	public Collection<ManagedLease> kept() {
-		return this.leases.values().stream().filter(TransactionLease::isKeptHere).map((kept) -> kept.lease).toList();
+		return this.leases.values()
+			.stream()
+			.filter((users) -> users.release() != null)
+			.flatMap((users) -> users.transactions().stream())
+			.filter((kept) -> kept.thread.equals(Thread.currentThread()))
+			.map((kept) -> kept.lease)
+			.toList();
 	}
 
 	@Override
@@ -79,11 +96,35 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 		CurrentTransaction.callbacks(TransactionLease.class).forEach(TransactionLease::addCallback);
 	}
 
-	private TransactionLease register(ManagedLease lease) {
+	private void register(ManagedLease lease) {
 		TransactionLease registered = new TransactionLease(lease);
-		this.leases.put(lease, registered);
+		this.leases.merge(lease, new Users(List.of(registered), null),
+				(present, added) -> new Users(
+						Stream.concat(present.transactions().stream(), Stream.of(registered)).toList(),
+						present.release()));
 		TransactionSynchronizationManager.registerSynchronization(registered);
-		return registered;
+	}
+
+	private void unregister(TransactionLease completed) {
+		AtomicReference<@Nullable Runnable> release = new AtomicReference<>();
+		this.leases.computeIfPresent(completed.lease, (key, present) -> {
+			List<TransactionLease> others = present.transactions()
+				.stream()
+				.filter((other) -> !other.equals(completed))
+				.toList();
+			release.set(others.isEmpty() ? present.release() : null);
+			return others.isEmpty() ? null : new Users(others, present.release());
+		});
+		Optional.ofNullable(release.get()).ifPresent(Runnable::run);
+	}
+
+	/**
+	 * The open transactions that have worked under one lease.
+	 *
+	 * @param release what the last of them runs; {@code null} while a critical section
+	 * has the lease
+	 */
+	private record Users(List<TransactionLease> transactions, @Nullable Runnable release) {
 	}
 
 	/** One lease inside one transaction. Its last callback releases the lock. */
@@ -98,19 +139,8 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 		private int callbacks = 1;
 
-		private volatile @Nullable Runnable release;
-
 		TransactionLease(ManagedLease lease) {
 			this.lease = lease;
-		}
-
-		TransactionLease keep(Runnable release) {
-			this.release = release;
-			return this;
-		}
-
-		boolean isKeptHere() {
-			return this.thread == Thread.currentThread() && this.release != null;
 		}
 
 		/**
@@ -133,11 +163,7 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 		public void afterCompletion(int status) {
 			this.callbacks--;
 			if (this.callbacks == 0) {
-				DeferredRelease.this.leases.remove(this.lease, this);
-				Runnable kept = this.release;
-				if (kept != null) {
-					kept.run();
-				}
+				unregister(this);
 			}
 		}
 

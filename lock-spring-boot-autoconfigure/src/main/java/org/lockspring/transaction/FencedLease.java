@@ -2,8 +2,12 @@ package org.lockspring.transaction;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -13,6 +17,7 @@ import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
@@ -23,6 +28,8 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * locks, or a deadlock for which MySQL and MariaDB roll back the whole transaction.
  */
 final class FencedLease implements TransactionSynchronization, PriorityOrdered {
+
+	private static final Log logger = LogFactory.getLog(FencedLease.class);
 
 	private final ManagedLease lease;
 
@@ -36,6 +43,8 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 
 	private boolean completed;
 
+	private final long commitsBefore;
+
 	/**
 	 * Create an instance.
 	 * @param transaction the transaction, if its manager announces the commit to
@@ -46,15 +55,26 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 		this.lease = lease;
 		this.transaction = transaction;
 		this.whole = whole;
+		this.commitsBefore = lease.commits();
 	}
 
-	boolean isIn(TransactionExecution transaction) {
-		return transaction.equals(this.transaction);
+	/** Return the leases that were claimed when a transaction began. */
+	static Stream<FencedLease> in(TransactionExecution transaction) {
+		return CurrentTransaction.callbacks(FencedLease.class)
+			.filter((fenced) -> transaction.equals(fenced.transaction));
 	}
 
 	/** Return whether the lock was acquired inside the current transaction. */
 	boolean isClaimedInside(ManagedLease lease) {
 		return this.transaction == null && this.lease.equals(lease);
+	}
+
+	boolean isOf(ManagedLease lease) {
+		return this.lease.acquisition().equals(lease.acquisition());
+	}
+
+	Stream<RuntimeException> refusal() {
+		return Stream.ofNullable(this.refusal);
 	}
 
 	void claim(Claim claim, boolean hasRead) {
@@ -93,12 +113,25 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 	 * @throws StaleFencingTokenException if a later acquisition has claimed
 	 */
 	void checkCommit() {
+		try {
+			check();
+		}
+		catch (RuntimeException ex) {
+			throw this.lease.outcome(ex, this.commitsBefore);
+		}
+	}
+
+	private void check() {
 		if (this.refusal != null) {
 			throw this.refusal;
 		}
 		if (!this.lease.isValid()) {
 			throw new LockLostException("Lock %s was lost or closed before the transaction committed; it is rolled back"
 				.formatted(LockRequest.describe(this.lease.key())));
+		}
+		// JPA rolls back in its commit. PostgreSQL may refuse all statements until then
+		if (CurrentTransaction.status().filter(TransactionStatus::isRollbackOnly).isPresent()) {
+			return;
 		}
 		try {
 			this.claims.forEach(Claim::repeat);
@@ -116,6 +149,13 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 
 	@Override
 	public void beforeCommit(boolean readOnly) {
+		if (this.refusal == null && this.claims.stream().anyMatch(Claim::isShared)) {
+			// These transactions wait for each other's commits, so a commit must not wait
+			// for a row
+			CurrentTransaction.status()
+				.filter((status) -> !status.isRollbackOnly())
+				.ifPresent(TransactionStatus::flush);
+		}
 		// Otherwise, the listener checks later, after the callbacks of others
 		if (this.refusal != null || this.transaction == null) {
 			checkCommit();
@@ -129,20 +169,42 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 
 	@Override
 	public void afterCommit() {
-		end();
+		end(true);
 	}
 
 	@Override
 	public void afterCompletion(int status) {
-		end();
-		if (status == STATUS_COMMITTED && !this.completed) {
-			this.lease.committed(this.whole && !this.claims.isEmpty());
+		end(status == STATUS_COMMITTED);
+		if (this.completed) {
+			return;
 		}
 		this.completed = true;
+		if (status != STATUS_ROLLED_BACK) {
+			this.lease.committed(status == STATUS_COMMITTED && this.whole && !this.claims.isEmpty());
+		}
+		if (status != STATUS_COMMITTED) {
+			restoreClaims();
+		}
 	}
 
-	void end() {
-		this.claims.forEach(Claim::end);
+	private void restoreClaims() {
+		boolean continues = this.transaction == null && this.lease.isValid()
+				&& CurrentLock.leases()
+					.stream()
+					.anyMatch((bound) -> bound instanceof ManagedLease managed && isOf(managed));
+		try {
+			this.claims.forEach((claim) -> claim.restore(continues));
+		}
+		catch (RuntimeException ex) {
+			logger.debug("A fencing token cannot be claimed again after a rollback", ex);
+			if (continues) {
+				this.lease.lose(ex);
+			}
+		}
+	}
+
+	void end(boolean committed) {
+		this.claims.forEach((claim) -> claim.end(committed));
 	}
 
 }

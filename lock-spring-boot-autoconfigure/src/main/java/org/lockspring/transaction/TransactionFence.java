@@ -2,10 +2,13 @@ package org.lockspring.transaction;
 
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BooleanSupplier;
@@ -17,8 +20,10 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.TrackedLease;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
@@ -26,6 +31,8 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
@@ -48,8 +55,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * claim.</li>
  * </ol>
  * A transaction is not fenced if its manager has no synchronization, or if no guard
- * watches its data. Both cases are reported once. If a lease is bound to a thread while a
- * transaction is open there, it is fenced from the next transaction on.
+ * watches its data. Both cases are reported once. A thread that enters a lease while its
+ * transaction is open claims in that transaction.
  *
  * @since 0.1.0
  */
@@ -103,6 +110,21 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	}
 
 	/**
+	 * Fence the transactions of a manager. Unlike with this object as its only listener,
+	 * a transaction whose claim fails does not begin, unless it suspends another one.
+	 * @param manager a manager of blocking transactions, which may have been passed
+	 * before
+	 */
+	public void register(ConfigurableTransactionManager manager) {
+		// A copy, because managers may share their list
+		Set<TransactionExecutionListener> listeners = new LinkedHashSet<>(manager.getTransactionExecutionListeners());
+		listeners.removeIf(RefusedTransactions.class::isInstance);
+		listeners.add(this);
+		listeners.add(new RefusedTransactions((PlatformTransactionManager) manager));
+		manager.setTransactionExecutionListeners(listeners);
+	}
+
+	/**
 	 * {@inheritDoc}
 	 * @throws StaleFencingTokenException if a guard has seen a newer token
 	 */
@@ -111,11 +133,12 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (lease.mode() != LockMode.CORRECTNESS) {
 			return;
 		}
+		commitTrailingWrites(lease, CurrentLock.leases().stream());
 		try {
 			if (this.claimOnAcquire) {
 				claimAhead(lease);
 			}
-			if (CurrentTransaction.isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+			if (canWrite()) {
 				fence(lease, null);
 			}
 		}
@@ -125,6 +148,77 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 					refusal.getMessage()));
 			throw refusal;
 		}
+	}
+
+	private static boolean canWrite() {
+		return CurrentTransaction.isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+	}
+
+	/**
+	 * {@inheritDoc}
+	 * @throws StaleFencingTokenException if a guard has seen a newer token
+	 * @throws LockLostException if a transaction is open, and the lease has ended
+	 */
+	@Override
+	public void entering(ManagedLease lease) {
+		if (lease.mode() != LockMode.CORRECTNESS) {
+			return;
+		}
+		commitTrailingWrites(lease, CurrentLock.leases().stream());
+		if (!canWrite()) {
+			return;
+		}
+		if (!lease.isValid()) {
+			throw new LockLostException(
+					"Lock %s cannot be re-entered: it was lost or closed".formatted(LockRequest.describe(lease.key())));
+		}
+		try {
+			if (CurrentTransaction.callbacks(FencedLease.class).noneMatch((fenced) -> fenced.isOf(lease))) {
+				fence(lease, null);
+			}
+		}
+		catch (StaleFencingTokenException ex) {
+			lease.lose(ex);
+			throw ex;
+		}
+	}
+
+	@Override
+	public void leaving(LockLease lease) {
+		if (lease instanceof ManagedLease managed && lease.mode() == LockMode.CORRECTNESS) {
+			commitTrailingWrites(managed, Stream.concat(Stream.of(lease), CurrentLock.leases().stream()));
+		}
+	}
+
+	/**
+	 * In a callback of a completed transaction, commit what has been written so far.
+	 * @param lease the lease that the thread enters or leaves
+	 * @param writers the leases under which it has written
+	 */
+	private void commitTrailingWrites(ManagedLease lease, Stream<LockLease> writers) {
+		if (!CurrentTransaction.isCompleting()) {
+			return;
+		}
+		List<ManagedLease> leases = withTokens(writers).toList();
+		guards(lease).forEach((guard) -> {
+			SortedMap<String, FencingToken> tokens = new TreeMap<>();
+			// An open claim protects the commit, and another one would wait for it
+			leases.stream()
+				.filter((writer) -> !this.openClaims.containsKey(key(guard, writer)))
+				.forEach((writer) -> tokens.put(writer.name(), token(writer)));
+			if (guard.commitTrailingWrites(tokens)) {
+				// A section that was one transaction stays one
+				leases.stream()
+					.filter((writer) -> writer.request().transaction().isEmpty() || writer.commits() == 0)
+					.forEach((writer) -> writer.committed(false));
+				leases.forEach(TransactionFence::use);
+			}
+		});
+	}
+
+	private static Stream<ManagedLease> withTokens(Stream<LockLease> leases) {
+		return leases.filter((lease) -> lease instanceof ManagedLease && lease.mode() == LockMode.CORRECTNESS)
+			.map(ManagedLease.class::cast);
 	}
 
 	/**
@@ -166,7 +260,8 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	private List<FencingGuard> claimedAtBegin(ManagedLease lease) {
 		List<FencingGuard> found = this.sufficient.getOrDefault(lease.request().transaction(), List.of());
 		return (found.isEmpty() || TransactionSynchronizationManager.isActualTransactionActive()
-				|| this.keepsData.getAsBoolean()) ? List.of() : found;
+				|| TransactionSynchronizationManager.isSynchronizationActive() || this.keepsData.getAsBoolean())
+						? List.of() : found;
 	}
 
 	/** Claim at the guards that do not join the current transaction, or the next one. */
@@ -195,21 +290,23 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		CurrentTransaction.callbacks(FencedLease.class)
 			.filter((fenced) -> fenced.isClaimedInside(lease))
 			.forEach(FencedLease::claimAgain);
+		entering(lease);
 	}
 
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
-		if (beginFailure == null && transaction instanceof TransactionStatus && transaction.isNewTransaction()
-				&& !transaction.isReadOnly()) {
+		if (beginFailure != null || !(transaction instanceof TransactionStatus status)
+				|| !transaction.isNewTransaction()) {
+			return;
+		}
+		CurrentTransaction.begun(status);
+		if (!transaction.isReadOnly()) {
 			// Locks of different senders may have equal tokens
 			Set<Map.Entry<String, FencingToken>> claimed = new HashSet<>();
 			// All transactions claim in the same order, which prevents deadlocks
-			CurrentLock.leases().stream().sorted(Comparator.comparing(LockLease::name)).forEach((lease) -> {
-				if (lease instanceof ManagedLease managed && lease.mode() == LockMode.CORRECTNESS
-						&& claimed.add(Map.entry(lease.name(), Objects.requireNonNull(managed.comparedToken())))) {
-					fence(managed, transaction);
-				}
-			});
+			withTokens(CurrentLock.leases().stream()).sorted(Comparator.comparing(LockLease::name))
+				.filter((lease) -> claimed.add(Map.entry(lease.name(), token(lease))))
+				.forEach((lease) -> fence(lease, transaction));
 		}
 	}
 
@@ -232,21 +329,21 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 				this.sufficient.put(expected, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
 			}
 			for (FencingGuard guard : joining) {
-				fenced.claim(
-						new Claim(new Claim.Key(guard, lease.name(), token(lease), lease.claimant()), this.openClaims),
-						transaction == null);
+				use(lease);
+				fenced.claim(new Claim(key(guard, lease), this.openClaims, basis(whole, transaction == null),
+						lease::isConfirmed), transaction == null);
 			}
 			if (joining.isEmpty() && this.reported.add(name)) {
 				logger
 					.warn(("Transaction '%s' runs under lock %s, but no fencing guard watches its data: a holder that "
 							+ "has stalled can still write there. Set lock.fencing.jdbc.data-source to its data source, "
-							+ "or declare a FencingGuard for it")
+							+ "or declare a JdbcFencingGuard for it")
 						.formatted(name, LockRequest.describe(lease.key())));
 			}
 		}
 		catch (RuntimeException ex) {
 			if (transaction == null) {
-				fenced.end();
+				fenced.end(false);
 				throw ex;
 			}
 			// An exception from here would leave the transaction open on the thread
@@ -268,16 +365,31 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		return this.guards.get().stream().map((guard) -> lease.isSent() ? guard.forSenders() : guard);
 	}
 
-	/** Return the token for a claim, which counts as a use. */
+	private Claim.Basis basis(boolean whole, boolean inside) {
+		if (whole && !this.keepsData.getAsBoolean()) {
+			return Claim.Basis.NOTHING_READ;
+		}
+		return (whole || inside || !this.claimOnAcquire) ? Claim.Basis.UNCLAIMED : Claim.Basis.CLAIMED;
+	}
+
+	private static Claim.Key key(FencingGuard guard, ManagedLease lease) {
+		return new Claim.Key(guard, lease.name(), token(lease), lease.claimant());
+	}
+
 	private static FencingToken token(ManagedLease lease) {
-		return Objects.requireNonNull(lease.fencingToken());
+		return Objects.requireNonNull(lease.comparedToken());
+	}
+
+	/** Note that the token protects a write. A claim without a transaction does not. */
+	private static void use(ManagedLease lease) {
+		Objects.requireNonNull(lease.fencingToken());
 	}
 
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
 		if (transaction instanceof TransactionStatus && transaction.isNewTransaction()) {
-			fencedIn(transaction).forEach(FencedLease::checkCommit);
-			CurrentTransaction.markCompleting();
+			FencedLease.in(transaction).forEach(FencedLease::checkCommit);
+			CurrentTransaction.markCompleting(transaction);
 		}
 	}
 
@@ -297,11 +409,15 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 * synchronizations, which are called only when the outer transaction ends.
 	 */
 	private static void end(TransactionExecution transaction, int status) {
-		fencedIn(transaction).forEach((fenced) -> fenced.afterCompletion(status));
-	}
-
-	private static Stream<FencedLease> fencedIn(TransactionExecution transaction) {
-		return CurrentTransaction.callbacks(FencedLease.class).filter((fenced) -> fenced.isIn(transaction));
+		FencedLease.in(transaction).forEach((fenced) -> fenced.afterCompletion(status));
+		CurrentTransaction.ended(transaction);
+		if (status != TransactionSynchronization.STATUS_ROLLED_BACK && transaction.isNewTransaction()
+				&& !transaction.isReadOnly()) {
+			// Locks that belong to an outer transaction have no claim that would note the
+			// commit
+			TrackedLease.recordWrite(
+					CurrentLock.leases().stream().filter((lease) -> !(lease instanceof ManagedLease)).toList());
+		}
 	}
 
 }
