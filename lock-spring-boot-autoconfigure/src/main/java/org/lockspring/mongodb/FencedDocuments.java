@@ -1,10 +1,12 @@
 package org.lockspring.mongodb;
 
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 
 import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.data.mongodb.core.FindAndModifyOptions;
@@ -84,7 +86,7 @@ public final class FencedDocuments {
 	 */
 	public boolean update(Object id, UpdateDefinition update, Class<?> type) {
 		FencingToken token = CurrentLock.fencingToken();
-		return this.mongo.updateFirst(claimed(id, token), update, type).getMatchedCount() > 0
+		return write(() -> this.mongo.updateFirst(claimed(id, token), update, type).getMatchedCount() > 0)
 				|| requireNoFence(id, type, token);
 	}
 
@@ -100,7 +102,22 @@ public final class FencedDocuments {
 	 */
 	public boolean delete(Object id, Class<?> type) {
 		FencingToken token = CurrentLock.fencingToken();
-		return this.mongo.remove(claimed(id, token), type).getDeletedCount() > 0 || requireNoFence(id, type, token);
+		return write(() -> this.mongo.remove(claimed(id, token), type).getDeletedCount() > 0)
+				|| requireNoFence(id, type, token);
+	}
+
+	private static boolean write(BooleanSupplier request) {
+		// A request that fails may have been executed
+		boolean written = true;
+		try {
+			written = request.getAsBoolean();
+			return written;
+		}
+		finally {
+			if (written) {
+				TrackedLease.recordWrite(CurrentLock.leases());
+			}
+		}
 	}
 
 	private static Criteria held(FencingToken token) {

@@ -11,7 +11,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.core.NestedExceptionUtils;
@@ -69,6 +72,9 @@ public final class FencedRedisWrites {
 	private final String resource;
 
 	private final FencingToken token;
+
+	/** Another thread may use this object. */
+	private final List<LockLease> leases = CurrentLock.leases();
 
 	FencedRedisWrites(StringRedisTemplate redis, String resource, FencingToken token) {
 		this.redis = redis;
@@ -187,7 +193,9 @@ public final class FencedRedisWrites {
 		allKeys.add(RedisFencingGuard.key(this.resource));
 		Object[] allArgs = Stream.concat(Arrays.stream(args).map(String::valueOf), Stream.of(claim())).toArray();
 		try {
-			return this.redis.execute(fenced(script), allKeys, allArgs);
+			T result = this.redis.execute(fenced(script), allKeys, allArgs);
+			TrackedLease.recordWrite(this.leases);
+			return result;
 		}
 		catch (DataAccessException ex) {
 			throw translate(ex);
@@ -226,6 +234,8 @@ public final class FencedRedisWrites {
 						.formatted(this.resource, this.resource.replaceFirst("[^{]*", "")),
 					failure);
 		}
+		// The script may have written before it failed, or its response may be lost
+		TrackedLease.recordWrite(this.leases);
 		return failure;
 	}
 

@@ -2,12 +2,16 @@ package org.lockspring.web;
 
 import java.net.URI;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
+import org.lockspring.TrackedLease;
+import org.springframework.http.HttpMethod;
 
 /**
  * The hosts that receive fencing tokens.
@@ -42,6 +46,16 @@ record FencedHosts(Set<String> names) {
 		int defaultPort = "https".equalsIgnoreCase(uri.getScheme()) ? 443 : 80;
 		int port = (uri.getPort() != -1) ? uri.getPort() : defaultPort;
 		return this.names.contains(host) || this.names.contains(host + ":" + port);
+	}
+
+	/**
+	 * Note a request with tokens. Whatever its response is, the receiver may have
+	 * written.
+	 */
+	static void sending(HttpMethod method, List<LockLease> leases) {
+		if (!List.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS, HttpMethod.TRACE).contains(method)) {
+			TrackedLease.recordWrite(leases);
+		}
 	}
 
 	/** Return the exception for a response that redirects a request with tokens. */

@@ -8,6 +8,7 @@ import java.util.function.Supplier;
 
 import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
+import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpRequest;
@@ -56,16 +57,18 @@ public final class FencedRequestFactory implements ClientHttpRequestFactory {
 	public ClientHttpRequest createRequest(URI uri, HttpMethod method) throws IOException {
 		String tokens = this.hosts.contains(uri) ? FencingTokenHeader.of(CurrentLock.leases()) : "";
 		return tokens.isEmpty() ? this.others.createRequest(uri, method)
-				: new InterceptingClientHttpRequestFactory(this.fenced.get(), List.of(new TokenSender(tokens)))
+				: new InterceptingClientHttpRequestFactory(this.fenced.get(),
+						List.of(new TokenSender(tokens, CurrentLock.leases())))
 					.createRequest(uri, method);
 	}
 
-	private record TokenSender(String tokens) implements ClientHttpRequestInterceptor {
+	private record TokenSender(String tokens, List<LockLease> leases) implements ClientHttpRequestInterceptor {
 
 		@Override
 		public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
 				throws IOException {
 			request.getHeaders().set(FencingTokenHeader.NAME, this.tokens);
+			FencedHosts.sending(request.getMethod(), this.leases);
 			ClientHttpResponse response = execution.execute(request, body);
 			URI location = response.getHeaders().getLocation();
 			if (response.getStatusCode().is3xxRedirection() && location != null) {

@@ -50,12 +50,14 @@ public final class ReactiveFencedConnector implements ClientHttpConnector {
 		if (!this.hosts.contains(uri)) {
 			return this.others.connect(method, uri, requestCallback);
 		}
-		return ReactiveLockTemplate.currentLeases().map(FencingTokenHeader::of).flatMap((tokens) -> {
+		return ReactiveLockTemplate.currentLeases().flatMap((leases) -> {
+			String tokens = FencingTokenHeader.of(leases);
 			if (tokens.isEmpty()) {
 				return this.others.connect(method, uri, requestCallback);
 			}
 			return this.fenced.get().connect(method, uri, (request) -> {
 				request.getHeaders().set(FencingTokenHeader.NAME, tokens);
+				FencedHosts.sending(method, leases);
 				return requestCallback.apply(request);
 			}).flatMap((response) -> refuseRedirect(uri, response));
 		});
