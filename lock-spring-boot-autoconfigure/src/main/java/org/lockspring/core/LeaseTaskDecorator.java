@@ -1,0 +1,74 @@
+package org.lockspring.core;
+
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+
+import org.lockspring.CurrentLock;
+import org.springframework.core.task.TaskDecorator;
+
+/**
+ * Runs a task under the leases of the thread that submits it, for example an
+ * {@code @Async} method. Its transactions are fenced, and the locks are held until it has
+ * ended, even if the submitting method returns earlier. Tasks under one lease do not
+ * exclude each other.
+ * <p>
+ * Set it on an executor, and not on a scheduler: only the first run of a task has the
+ * leases. A task that is rejected or discarded keeps its locks until it is
+ * garbage-collected, or until {@code lock.renewal.max-hold}. Locks that belong to a
+ * transaction are not passed on.
+ *
+ * @since 0.1.0
+ */
+public final class LeaseTaskDecorator implements TaskDecorator {
+
+	private static final Cleaner abandoned = Cleaner.create();
+
+	/** Create a decorator. */
+	public LeaseTaskDecorator() {
+	}
+
+	@Override
+	public Runnable decorate(Runnable task) {
+		List<ManagedLease> leases = CurrentLock.leases()
+			.stream()
+			.filter(ManagedLease.class::isInstance)
+			.map(ManagedLease.class::cast)
+			.map(ManagedLease::acquisition)
+			.distinct()
+			.toList();
+		if (leases.isEmpty()) {
+			return task;
+		}
+		List<LockedSection> holds = leases.stream()
+			.filter(HeldLease.class::isInstance)
+			.map(HeldLease.class::cast)
+			.filter(HeldLease::reenter)
+			.map(LockedSection::new)
+			.toList();
+		AtomicReference<List<ManagedLease>> pending = new AtomicReference<>(leases);
+		Cleaner.Cleanable release = abandoned.register(pending, () -> holds.forEach(LockedSection::cancel));
+		return () -> {
+			try {
+				run(task, pending.getAndSet(List.of()));
+			}
+			finally {
+				release.clean();
+				Reference.reachabilityFence(pending);
+			}
+		};
+	}
+
+	private static void run(Runnable task, List<ManagedLease> innermostFirst) {
+		if (innermostFirst.isEmpty()) {
+			task.run();
+			return;
+		}
+		int outermost = innermostFirst.size() - 1;
+		try (CurrentLock.Scope scope = CurrentLock.attach(innermostFirst.get(outermost))) {
+			run(task, innermostFirst.subList(0, outermost));
+		}
+	}
+
+}
