@@ -3,13 +3,13 @@ package org.lockspring.autoconfigure;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
@@ -17,16 +17,19 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jpa.DetachedEntityCheck;
 import org.lockspring.jpa.PersistenceContextRefresh;
+import org.lockspring.mybatis.SessionCacheReset;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
 import org.lockspring.transaction.DeferredRelease;
 import org.lockspring.transaction.TransactionFence;
+import org.mybatis.spring.SqlSessionHolder;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
@@ -63,17 +66,21 @@ import org.springframework.util.function.SingletonSupplier;
 		afterName = "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration")
 @ConditionalOnClass(TransactionExecutionListener.class)
 @EnableConfigurationProperties(LockProperties.class)
-@Import(LockFencingAutoConfiguration.TransactionFenceRegistrar.class)
+@Import({ LockFencingAutoConfiguration.TransactionFenceRegistrar.class, AutoCommitFencing.class })
 public final class LockFencingAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	@Order(0) // before participants that read data, which is fresh only after the claim
 	@ConditionalOnMissingBean
 	TransactionFence distributedLockTransactionFence(ObjectProvider<FencingGuard> guards,
-			ObjectProvider<LeaseParticipant> participants, LockProperties properties) {
+			ObjectProvider<LeaseParticipant> participants, ObjectProvider<PrimaryGuard> primary,
+			LockProperties properties) {
 		// Looked up late: a guard may need a transaction manager, which needs the fence
 		SingletonSupplier<List<LeaseParticipant>> all = SingletonSupplier.of(() -> participants.stream().toList());
-		return new TransactionFence(SingletonSupplier.of(() -> guards.orderedStream().toList()),
+		return new TransactionFence(
+				SingletonSupplier.of(() -> Stream
+					.concat(primary.stream().flatMap(PrimaryGuard::unlessDeclared), guards.orderedStream())
+					.toList()),
 				properties.fencing().claimOnAcquire(),
 				// A lost counter can only be repaired before the method runs
 				() -> properties.fencing().heal() || all.obtain().stream().anyMatch(LeaseParticipant::keepsData));
@@ -110,10 +117,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@DependsOnDatabaseInitialization
 		JdbcFencingGuard distributedLockJdbcFencingGuard(LockProperties properties, BeanFactory beanFactory,
 				LockBackends backends) {
-			LockProperties.Fencing fencing = properties.fencing();
-			LockBackend origin = backends.correctness();
-			return new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), (origin != null) ? origin.name() : "none",
-					fencing.claimTimeout(), fencing.jdbc().retention());
+			return PrimaryGuard.create(properties, beanFactory, backends);
 		}
 
 		@Bean
@@ -196,6 +200,47 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	}
 
 	/**
+	 * Keeps the primary database fenced if the application declares guards for others.
+	 */
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
+	@Conditional(OnGuardedDataSource.class)
+	@ConditionalOnBean(JdbcFencingGuard.class)
+	@ConditionalOnMissingBean(value = FencingGuard.class, name = "distributedLockJdbcFencingGuard",
+			ignored = { JdbcFencingGuard.class, RedisFencingGuard.class, R2dbcFencingGuard.class })
+	@EnableConfigurationProperties(Jdbc.SchemaProperties.class)
+	static class SeveralDatabases implements AopInfrastructureBean {
+
+		@Bean
+		PrimaryGuard distributedLockPrimaryGuard(LockProperties properties, BeanFactory beanFactory,
+				LockBackends backends, ObjectProvider<JdbcFencingGuard> declared) {
+			return new PrimaryGuard(PrimaryGuard.create(properties, beanFactory, backends), declared,
+					backends.transactions() != null);
+		}
+
+		@Bean
+		@ConditionalOnMissingBean
+		LockFenceDataSourceScriptDatabaseInitializer distributedLockPrimaryDataSourceScriptDatabaseInitializer(
+				LockProperties properties, Jdbc.SchemaProperties schemaProperties, BeanFactory beanFactory) {
+			return new LockFenceDataSourceScriptDatabaseInitializer(properties.fencing().jdbc().resolve(beanFactory),
+					schemaProperties);
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(SqlSessionHolder.class)
+	static class MyBatis implements AopInfrastructureBean {
+
+		@Bean
+		@ConditionalOnMissingBean
+		SessionCacheReset distributedLockSessionCacheReset() {
+			return new SessionCacheReset();
+		}
+
+	}
+
+	/**
 	 * Adds the listeners of the locks to every transaction manager. Spring Boot's
 	 * customizers do not reach all of them, for example not a transaction manager that is
 	 * only a property of a {@link TransactionTemplate}.
@@ -214,6 +259,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 				this.fence.ifAvailable(listeners::add);
 				this.release.ifAvailable(listeners::add);
 				configurable.setTransactionExecutionListeners(listeners);
+				this.fence.ifAvailable((available) -> available.register(configurable));
 			}
 			return bean;
 		}

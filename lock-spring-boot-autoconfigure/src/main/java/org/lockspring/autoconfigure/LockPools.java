@@ -10,6 +10,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.jdbc.FencedDataSource;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
@@ -39,8 +40,9 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout) impl
 	 */
 	@Override
 	public DataSource apply(DataSource application) {
-		if (HIKARI && HikariPool.isOriginOf(application)) {
-			return HikariPool.derivedFrom(application, this.timeout);
+		DataSource pool = (application instanceof FencedDataSource fenced) ? fenced.getWrappedObject() : application;
+		if (HIKARI && HikariPool.isOriginOf(pool)) {
+			return HikariPool.derivedFrom(pool, this.timeout);
 		}
 		if (!(application instanceof AbstractDriverBasedDataSource || application instanceof EmbeddedDatabase)) {
 			checkSharedPool(application);

@@ -9,6 +9,8 @@ import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.ReflectionHints;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeReference;
+import org.springframework.util.ClassUtils;
 
 /**
  * Registers what the library needs in a native image and Spring cannot see: the scripts
@@ -23,6 +25,12 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "kotlin.reflect.full.KClasses",
 				"kotlinx.coroutines.reactor.MonoKt")) {
 			reflection.registerTypeIfPresent(classLoader, optional);
+		}
+		for (String wrapped : List.of("org.springframework.jdbc.datasource.ConnectionProxy", "java.sql.Statement",
+				"java.sql.PreparedStatement", "java.sql.CallableStatement")) {
+			if (ClassUtils.isPresent(wrapped, classLoader)) {
+				hints.proxies().registerJdkProxy(TypeReference.of(wrapped));
+			}
 		}
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader,

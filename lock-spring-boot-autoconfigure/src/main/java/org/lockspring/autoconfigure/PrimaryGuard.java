@@ -1,0 +1,63 @@
+package org.lockspring.autoconfigure;
+
+import java.util.stream.Stream;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.core.LockBackends;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.jdbc.JdbcFencingGuard;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+
+/**
+ * The guard of the primary database, in an application that declares JDBC guards itself.
+ * It is no {@link FencingGuard} bean, because the application may inject its own by type.
+ *
+ * @param sendersOnly whether the application's own locks belong to transactions, and need
+ * no guard
+ */
+record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> declared,
+		boolean sendersOnly) implements AutoCloseable, AopInfrastructureBean {
+
+	private static final Log logger = LogFactory.getLog(PrimaryGuard.class);
+
+	static JdbcFencingGuard create(LockProperties properties, BeanFactory beanFactory, LockBackends backends) {
+		LockProperties.Fencing fencing = properties.fencing();
+		LockBackend origin = backends.correctness();
+		return new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), (origin != null) ? origin.name() : "none",
+				fencing.claimTimeout(), fencing.jdbc().retention());
+	}
+
+	/** Return the guard if it is needed and can work. Connects to the databases. */
+	Stream<FencingGuard> unlessDeclared() {
+		if (this.declared.stream().anyMatch(this.guard::guardsSameDatabaseAs)) {
+			return Stream.empty();
+		}
+		if (this.sendersOnly) {
+			return Stream.of(new SenderOnlyGuard(this.guard));
+		}
+		// An application that writes only to its other databases must keep working
+		try {
+			if (this.guard.hasTable()) {
+				return Stream.of(this.guard);
+			}
+			logger.warn("The primary database is not fenced, because its table lock_fence is missing: a holder that "
+					+ "has stalled can still write there. Set lock.fencing.jdbc.initialize-schema=always, or restart after: "
+					+ this.guard.createStatement());
+		}
+		catch (InvalidLockDefinitionException ex) {
+			logger.warn("The primary database is not fenced. " + ex.getMessage());
+		}
+		return Stream.empty();
+	}
+
+	@Override
+	public void close() {
+		this.guard.close();
+	}
+
+}

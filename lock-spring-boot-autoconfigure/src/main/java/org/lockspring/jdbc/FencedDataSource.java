@@ -1,0 +1,76 @@
+package org.lockspring.jdbc;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.function.Consumer;
+
+import javax.sql.DataSource;
+
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.InfrastructureProxy;
+import org.springframework.jdbc.datasource.ConnectionProxy;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Fences auto-commit statements. Under a CORRECTNESS lock, each {@code INSERT},
+ * {@code UPDATE}, {@code DELETE}, {@code MERGE} and {@code REPLACE}, and each batch with
+ * one, runs in a fenced transaction on its own connection. Queries, DDL and procedure
+ * calls are not fenced.
+ *
+ * @since 0.1.0
+ */
+public final class FencedDataSource extends DelegatingDataSource implements InfrastructureProxy {
+
+	private final Consumer<ConfigurableTransactionManager> fence;
+
+	/**
+	 * Create a wrapper.
+	 * @param target the guarded data source
+	 * @param fence fences the transactions of a manager
+	 */
+	public FencedDataSource(DataSource target, Consumer<ConfigurableTransactionManager> fence) {
+		super(target);
+		this.fence = fence;
+	}
+
+	@Override
+	public DataSource getWrappedObject() {
+		return obtainTargetDataSource();
+	}
+
+	@Override
+	public Connection getConnection() throws SQLException {
+		return wrap(super.getConnection());
+	}
+
+	@Override
+	public Connection getConnection(String username, String password) throws SQLException {
+		return wrap(super.getConnection(username, password));
+	}
+
+	private Connection wrap(Connection connection) {
+		return (Connection) proxy(ConnectionProxy.class, (proxy, method, args) -> {
+			if (method.getName().equals("getTargetConnection")) {
+				return connection;
+			}
+			Object result = AopUtils.invokeJoinpointUsingReflection(connection, method, args);
+			return !(result instanceof Statement statement) ? result
+					: proxy(method.getReturnType(), new FencedStatement(statement, (Connection) proxy, args,
+							new StatementTransaction(getWrappedObject(), connection, this.fence)));
+		});
+	}
+
+	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find these objects by
+											// identity
+	private static Object proxy(Class<?> type, InvocationHandler handler) {
+		return Proxy.newProxyInstance(FencedDataSource.class.getClassLoader(), new Class<?>[] { type },
+				(proxy, method, args) -> ReflectionUtils.isEqualsMethod(method) ? (Object) (proxy == args[0])
+						: handler.invoke(proxy, method, args));
+	}
+
+}

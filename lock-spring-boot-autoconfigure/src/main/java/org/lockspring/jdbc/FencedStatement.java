@@ -1,0 +1,72 @@
+package org.lockspring.jdbc;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockMode;
+import org.springframework.aop.support.AopUtils;
+
+/** A statement of a {@link FencedDataSource}, which decides what needs a transaction. */
+final class FencedStatement implements InvocationHandler {
+
+	// DDL and procedures may commit, or refuse to run in a transaction
+	private static final Pattern WRITE = Pattern
+		.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:WITH\\b.*?\\b)?(?:INSERT|UPDATE|DELETE|MERGE|REPLACE)\\b");
+
+	private static final Pattern OF_THE_LOCKS = Pattern.compile(
+			"(?:WITH granted AS \\(\\s*)?(?:UPDATE|DELETE FROM|(?:INSERT|INSERT IGNORE|MERGE) INTO) lock_(?:entry|fence|run)\\b");
+
+	private final Statement target;
+
+	private final Connection connection;
+
+	private final String prepared;
+
+	private final StatementTransaction transaction;
+
+	private boolean batchWrites;
+
+	FencedStatement(Statement target, Connection connection, Object @Nullable [] creation,
+			StatementTransaction transaction) {
+		this.target = target;
+		this.connection = connection;
+		this.prepared = sql(creation, "");
+		this.transaction = transaction;
+	}
+
+	@Override
+	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+		String name = method.getName();
+		boolean writingBatch = this.batchWrites && name.endsWith("Batch");
+		if (name.endsWith("Batch")) {
+			this.batchWrites = name.equals("addBatch") && (writingBatch || writes(sql(args, "")));
+		}
+		CurrentLock.Callback<@Nullable Object, Throwable> call = () -> AopUtils
+			.invokeJoinpointUsingReflection(this.target, method, (args != null) ? args : new Object[0]);
+		if (name.startsWith("execute") && isUnderLock() && this.connection.getAutoCommit()
+				&& (writingBatch || writes(sql(args, this.prepared)))) {
+			// In a transaction, PostgreSQL would return a cursor, which the commit closes
+			this.target.setFetchSize(0);
+			return this.transaction.run(call);
+		}
+		return name.equals("getConnection") ? this.connection : call.run();
+	}
+
+	private static boolean isUnderLock() {
+		return CurrentLock.leases().stream().anyMatch((lease) -> lease.mode() == LockMode.CORRECTNESS);
+	}
+
+	private static boolean writes(String sql) {
+		return WRITE.matcher(sql).lookingAt() && !OF_THE_LOCKS.matcher(sql).lookingAt();
+	}
+
+	private static String sql(Object @Nullable [] args, String otherwise) {
+		return (args != null && args.length > 0 && args[0] instanceof String sql) ? sql : otherwise;
+	}
+
+}
