@@ -41,7 +41,10 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 			Verdict verdict = check(program);
 			counts.merge(verdict.label(), 1, Integer::sum);
 			if (verdict.violated()) {
-				violations.add(shrink(program, verdict));
+				String violation = shrink(program, verdict);
+				// A long run shows its findings before it ends
+				System.out.println(violation);
+				violations.add(violation);
 				if (--shrinks <= 0) {
 					break;
 				}

@@ -1,0 +1,164 @@
+package org.lockspring.laws;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLostException;
+import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.SenderLockException;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.laws.Journal.Entry;
+import org.lockspring.laws.Journal.Level;
+import org.lockspring.laws.Journal.Mode;
+import org.lockspring.laws.Journal.Outer;
+import org.lockspring.laws.Journal.Own;
+import org.lockspring.laws.Journal.Setup;
+import org.lockspring.laws.Journal.Step;
+import org.mybatis.spring.MyBatisSystemException;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.dao.ConcurrencyFailureException;
+
+/** Compares a run of a {@link Journal} program with one that has no lock and no rival. */
+record JournalOracle(Database database, Program<Step> program, JournalRun reference, JournalRun locked) {
+
+	Verdict verdict() {
+		Verdict strict = strictVerdict();
+		if (strict.violated() && isOnlyFresher()) {
+			return Verdict.holds("limit: fresher than without the lock");
+		}
+		if (strict.violated() && readsUnmanagedSnapshot()) {
+			return Verdict.holds("limit: snapshot outside a transaction");
+		}
+		return (strict.violated() && readsOldH2Snapshot()) ? Verdict.holds("limit: H2 keeps an old snapshot") : strict;
+	}
+
+	/**
+	 * A lock cannot tell who has changed a row, so it also reveals the caller's own
+	 * writes.
+	 */
+	private boolean isOnlyFresher() {
+		return this.reference.missedOwnWrite && isSerial(false)
+				&& (this.locked.outcome().equals(this.reference.outcome()) || isConflict(this.reference.failure))
+				&& IntStream.range(0, written().size())
+					.allMatch((i) -> this.reference.journals.get(i)
+						.chars()
+						.allMatch((letter) -> written().get(i).indexOf(letter) >= 0));
+	}
+
+	/**
+	 * H2 has a snapshot for each table, so the claim is accepted. It refuses a lost
+	 * update itself.
+	 */
+	private boolean readsOldH2Snapshot() {
+		return this.database == Database.H2 && this.program.has(Level.REPEATABLE_READ) && this.program.has(Outer.OUTER)
+				&& this.program.before().contains(Step.READ) && !this.locked.earlierRivals.isEmpty() && isSerial(false);
+	}
+
+	/**
+	 * Without auto-commit, a read begins a transaction that neither Spring nor the lock
+	 * may end.
+	 */
+	private boolean readsUnmanagedSnapshot() {
+		return this.program.has(Setup.NO_AUTO_COMMIT)
+				&& this.program.has(Outer.SYNCHRONIZATION, Outer.AFTER_COMMIT, Outer.LISTENER)
+				&& (this.database == Database.MARIADB || this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE))
+				&& this.program.before().contains(Step.READ)
+				&& this.locked.lockedReads.stream().anyMatch((read) -> !read.startsWith(this.locked.earlierRivals));
+	}
+
+	private static boolean isConflict(RuntimeException failure) {
+		return failure instanceof ConcurrencyFailureException
+				|| (failure != null && NestedExceptionUtils.getMostSpecificCause(failure) instanceof SQLException cause
+						&& "40001".equals(cause.getSQLState()));
+	}
+
+	private Verdict strictVerdict() {
+		if (isRefusedAsDocumented()) {
+			return Verdict.holds("refused: read-only transaction");
+		}
+		if (!Journal.isContended(this.program)) {
+			return this.locked.toString().equals(this.reference.toString()) ? Verdict.holds("transparent")
+					: violates("transparency");
+		}
+		boolean complete = this.locked.entered && this.locked.outcome().equals(this.reference.outcome());
+		if (!isSerial(complete && this.locked.failure == null)) {
+			return violates("serial order");
+		}
+		if (this.locked.overtaken && this.locked.entered && this.program.has(Outer.NOTHING)
+				&& this.program.has(Own.REQUIRED)) {
+			return violates("refusal before the method");
+		}
+		return outcome(complete);
+	}
+
+	/** The only refusal of an uncontended call. */
+	private boolean isRefusedAsDocumented() {
+		return this.program.has(Outer.READ_ONLY) && !this.program.has(Entry.WITH, Entry.LEADER)
+				&& this.program.has(Mode.CORRECTNESS) && !this.locked.entered
+				&& this.locked.failure instanceof InvalidLockDefinitionException;
+	}
+
+	/**
+	 * Return whether all calls took effect in the order in which they acquired the lock.
+	 */
+	private boolean isSerial(boolean returned) {
+		String earlier = this.locked.earlierRivals + "[a-z]*";
+		String later = this.locked.rivals.substring(this.locked.earlierRivals.length());
+		boolean checksReads = returned && !String.join("", written()).isEmpty()
+				&& !this.program.has(Step.ROLLBACK_ONLY);
+		return this.locked.journals.stream().allMatch((journal) -> journal.matches(earlier + later))
+				&& (!checksReads || this.locked.lockedReads.stream()
+					.limit(readsBeforeWrite())
+					.allMatch((read) -> read.matches(earlier)));
+	}
+
+	/** Fencing refuses the writes of a stale holder, and not its reads. */
+	private long readsBeforeWrite() {
+		int last = Stream.of(Step.WRITE, Step.STATEMENT, Step.WRITE_NEW)
+			.mapToInt(this.program.under()::lastIndexOf)
+			.max()
+			.orElseThrow();
+		return this.program.under().stream().limit(last + 1L).filter(Step.READ::equals).count();
+	}
+
+	private Verdict outcome(boolean complete) {
+		RuntimeException failure = this.locked.failure;
+		if (complete) {
+			return (failure != null || written().equals(this.reference.journals)) ? Verdict.holds("serial")
+					: violates("honest outcome");
+		}
+		if (failure instanceof LockOutcomeUnknownException) {
+			return Verdict.holds("outcome unknown");
+		}
+		if (failure instanceof MyBatisSystemException wrapper && this.program.has(Step.STATEMENT)
+				&& (wrapper.contains(StaleFencingTokenException.class) || wrapper.contains(LockLostException.class))) {
+			return Verdict.holds("limit: MyBatis wraps a refused statement");
+		}
+		if (!String.join("", written()).isEmpty()) {
+			return violates("honest outcome");
+		}
+		if (failure instanceof LockLostException || failure instanceof StaleFencingTokenException
+				|| failure instanceof SenderLockException) {
+			return Verdict.holds("lost, nothing committed");
+		}
+		if (isConflict(failure)) {
+			return Verdict.holds(this.locked.entered ? "conflict, nothing committed" : "refused: old snapshot");
+		}
+		boolean deposed = this.program.has(Entry.LEADER) && !this.locked.entered
+				&& this.program.has(Step.LOSE, Step.REVOKE);
+		return deposed ? Verdict.holds("skipped: not the leader") : violates("honest outcome");
+	}
+
+	private List<String> written() {
+		return this.locked.journals.stream().map((journal) -> journal.replaceAll("\\d", "")).toList();
+	}
+
+	private Verdict violates(String law) {
+		return Verdict.violates(law, "%s, rivals '%s'; without the lock: %s; %s".formatted(this.locked,
+				this.locked.rivals, this.reference, this.locked.failure));
+	}
+
+}
