@@ -46,6 +46,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -175,8 +176,8 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		@ConditionalOnMissingBean
-		PersistenceContextRefresh distributedLockPersistenceContextRefresh() {
-			return new PersistenceContextRefresh();
+		PersistenceContextRefresh distributedLockPersistenceContextRefresh(Environment environment) {
+			return new PersistenceContextRefresh(environment.getProperty("lock.jpa.refresh", Boolean.class, true));
 		}
 
 		@Bean
@@ -188,12 +189,13 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-		@ConditionalOnBooleanProperty(name = "spring.jpa.open-in-view", matchIfMissing = true)
+		@ConditionalOnBooleanProperty(name = { "spring.jpa.open-in-view", "lock.jpa.refresh" }, matchIfMissing = true)
 		LockStartCheck.Requirement distributedLockOpenInViewHint() {
 			return (mode, backend, methods) -> LogFactory.getLog(LockFencingAutoConfiguration.class)
 				.info(("%s use locks with mode = %s, and spring.jpa.open-in-view keeps one persistence context for a "
 						+ "whole web request. Entities that a request has read before it acquired the lock are read "
-						+ "again, with one query for each type. Set spring.jpa.open-in-view=false to avoid these queries")
+						+ "again, with one query for each type and loaded collection. "
+						+ "Set spring.jpa.open-in-view=false to avoid these queries")
 					.formatted(methods, mode));
 		}
 

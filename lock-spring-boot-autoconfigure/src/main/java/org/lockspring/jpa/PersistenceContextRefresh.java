@@ -5,15 +5,14 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-import jakarta.persistence.CacheRetrieveMode;
-import jakarta.persistence.CacheStoreMode;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.event.spi.EventSource;
-import org.hibernate.jpa.SpecHints;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.hibernate.resource.jdbc.spi.PhysicalConnectionHandlingMode;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,6 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ConcurrentReferenceHashMap;
 
 /**
  * Makes JPA read fresh data under a lock. As long as it lives, a persistence context
@@ -36,20 +34,19 @@ import org.springframework.util.ConcurrentReferenceHashMap;
  * it lives for a whole web request, including the time before the lock was acquired.
  * Concurrent requests would then overwrite each other's changes, whatever the mode.
  * <p>
- * When a lock has been acquired, the rows of all entities that the current persistence
- * context has read before are read again, with one query for each type. Entities whose
- * row has changed are refreshed, and so are those whose collections have been read. If
- * the caller has changed an entity before, the changes are kept if the row is still the
- * same, and refused otherwise. From then on, the persistence context does not read from
- * the second-level cache.
+ * When a lock has been acquired, the entities and loaded collections of the current
+ * persistence context are compared with the database, with one query for each type and
+ * one for each collection. What is unchanged there is not touched. What is stale is
+ * refreshed, unless that could lose a change of the caller: then the lock is refused.
+ * Under the lock, the persistence context does not read from the second-level cache.
  * <p>
  * Outside a transaction, the persistence context returns its connection to the pool
  * before the caller waits for a lock, and when it has read the entities again. Otherwise,
  * waiting callers could hold all connections, and leave none for the holder of the lock,
  * or for the statements of this library.
  * <p>
- * This class supports Hibernate. It does not refresh an extended persistence context,
- * which is not bound to the thread.
+ * This class supports Hibernate. It does not refresh an extended or suspended persistence
+ * context, which is not bound to the thread.
  *
  * @since 0.1.0
  */
@@ -61,11 +58,24 @@ public final class PersistenceContextRefresh
 	private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
 	/** The entities that a caller had changed when it acquired a lock. */
-	private final Map<LockLease, Set<Object>> changedBefore = new ConcurrentReferenceHashMap<>(16,
-			ConcurrentReferenceHashMap.ReferenceType.WEAK);
+	private final Map<LockLease, List<Object>> changedBefore = Collections.synchronizedMap(new WeakHashMap<>());
+
+	private final CacheBypass cache = new CacheBypass();
+
+	private final boolean refresh;
 
 	/** Create a participant for all persistence contexts of the application. */
 	public PersistenceContextRefresh() {
+		this(true);
+	}
+
+	/**
+	 * Create a participant for all persistence contexts of the application.
+	 * @param refresh whether to compare and refresh entities. In either case, connections
+	 * are returned and the second-level cache is bypassed
+	 */
+	public PersistenceContextRefresh(boolean refresh) {
+		this.refresh = refresh;
 	}
 
 	@Override
@@ -94,18 +104,25 @@ public final class PersistenceContextRefresh
 
 	@Override
 	public boolean keepsData() {
-		return sessions().stream()
+		return this.refresh && sessions().stream()
 			.anyMatch((session) -> session.getPersistenceContextInternal().getNumberOfManagedEntities() > 0);
 	}
 
 	/**
 	 * {@inheritDoc}
-	 * @throws org.springframework.dao.OptimisticLockingFailureException if the caller has
-	 * changed an entity whose row another transaction has changed or deleted since
+	 * @throws org.springframework.dao.OptimisticLockingFailureException if stale state
+	 * cannot be refreshed without losing a change of the caller
 	 */
 	@Override
 	public void acquired(ManagedLease lease) {
 		locked(lease);
+		List<Object> changed = sessions().stream()
+			.filter((session) -> !session.isTransactionInProgress())
+			.flatMap((session) -> entities(session, lease).changed().stream())
+			.toList();
+		if (!changed.isEmpty()) {
+			this.changedBefore.put(lease, changed);
+		}
 	}
 
 	/**
@@ -115,14 +132,32 @@ public final class PersistenceContextRefresh
 	 */
 	@Override
 	public void locked(LockLease lease) {
-		for (EventSource session : sessions()) {
-			Set<Object> changed = entities(session, lease).refresh();
-			if (!changed.isEmpty()) {
-				this.changedBefore.computeIfAbsent(lease, (key) -> Collections.newSetFromMap(new IdentityHashMap<>()))
-					.addAll(changed);
-			}
-			bypassCache(session);
-			returnConnection(session);
+		try {
+			sessions().forEach((session) -> enter(session, lease));
+		}
+		catch (RuntimeException ex) {
+			sessions().forEach((session) -> this.cache.end(session, lease));
+			throw ex;
+		}
+	}
+
+	private void enter(EventSource session, LockLease lease) {
+		this.cache.begin(session, lease);
+		if (this.refresh) {
+			entities(session, lease).refresh();
+		}
+		returnConnection(session);
+	}
+
+	@Override
+	public void reentering(ManagedLease lease) {
+		sessions().forEach((session) -> this.cache.begin(session, lease));
+	}
+
+	@Override
+	public void leaving(LockLease lease) {
+		if (CurrentLock.leases().stream().noneMatch((held) -> held.name().equals(lease.name()))) {
+			sessions().forEach((session) -> this.cache.end(session, lease));
 		}
 	}
 
@@ -133,19 +168,9 @@ public final class PersistenceContextRefresh
 	 */
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
-		if (beginFailure == null && !CurrentLock.leases().isEmpty()) {
-			sessions().forEach(PersistenceContextRefresh::bypassCache);
+		if (beginFailure == null) {
+			CurrentLock.leases().forEach((lease) -> sessions().forEach((session) -> this.cache.begin(session, lease)));
 		}
-	}
-
-	/**
-	 * Read entities from the database, because other instances do not update the
-	 * second-level cache of this one. The properties also apply to {@code find}, which
-	 * can ignore the cache mode of the session.
-	 */
-	private static void bypassCache(EventSource session) {
-		session.setProperty(SpecHints.HINT_SPEC_CACHE_RETRIEVE_MODE, CacheRetrieveMode.BYPASS);
-		session.setProperty(SpecHints.HINT_SPEC_CACHE_STORE_MODE, CacheStoreMode.REFRESH);
 	}
 
 	/**
@@ -156,11 +181,12 @@ public final class PersistenceContextRefresh
 	 */
 	@Override
 	public boolean keep(ManagedLease lease, Runnable release) {
-		Set<Object> changed = this.changedBefore.remove(lease);
+		Set<Object> changed = Collections.newSetFromMap(new IdentityHashMap<>());
+		changed.addAll(Objects.requireNonNullElse(this.changedBefore.remove(lease), List.of()));
 		try {
 			sessions().stream()
 				.filter((session) -> !session.isTransactionInProgress())
-				.forEach((session) -> entities(session, lease).reportUnwritten((changed != null) ? changed : Set.of()));
+				.forEach((session) -> entities(session, lease).reportUnwritten(changed));
 		}
 		catch (RuntimeException ex) {
 			// The lock must be released in any case

@@ -99,6 +99,7 @@ class OpenInViewTests {
 
 	@BeforeEach
 	void createAccounts() {
+		this.factory.getCache().evictAll();
 		hasRead = new CyclicBarrier(1);
 		this.jdbc.update("DELETE FROM account_bookings");
 		this.jdbc.update("DELETE FROM booking");
@@ -204,7 +205,14 @@ class OpenInViewTests {
 	}
 
 	@Test
-	void entityThatWasDeletedMeanwhileIsRefused() {
+	void checkUnderTheLockAdmitsOneOfTenAdditionsFromBeforeIt() throws Exception {
+		assertThat(postTogether(10, Collections.nCopies(10, "/accounts/1/only-booking"))).containsOnlyOnce(200)
+			.containsOnly(200, 409);
+		assertThat(this.jdbc.queryForObject("SELECT COUNT(*) FROM booking", Integer.class)).isOne();
+	}
+
+	@Test
+	void changeOfAnEntityThatWasDeletedMeanwhileIsRefused() {
 		assertThat(post("/accounts/1/deletion").join()).isEqualTo(409);
 	}
 
@@ -457,9 +465,20 @@ class OpenInViewTests {
 
 		@PostMapping("/accounts/{id}/deletion")
 		void withdrawFromDeleted(@PathVariable long id) throws Exception {
-			read(id);
+			Account account = read(id);
 			this.jdbc.update("DELETE FROM account WHERE id = ?", id);
-			this.service.withdraw(id);
+			this.service.withdraw(id, account);
+		}
+
+		@PostMapping("/accounts/{id}/only-booking")
+		void bookOnce(@PathVariable long id) throws Exception {
+			Account account = this.accounts.findById(id).orElseThrow();
+			account.bookings.add(new Booking());
+			hasRead.await(30, TimeUnit.SECONDS);
+			this.locks.execute(LockRequest.of("account:" + id).withMode(LockMode.CORRECTNESS), (lease) -> {
+				assertThat(account.bookings).hasSize(1);
+				return this.accounts.save(account);
+			});
 		}
 
 		@ExceptionHandler

@@ -1,0 +1,253 @@
+package org.lockspring.jpa;
+
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+import org.hibernate.Hibernate;
+import org.hibernate.StatelessSession;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.collection.spi.PersistentIdentifierBag;
+import org.hibernate.engine.spi.CollectionEntry;
+import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** A collection that the caller has loaded, compared with its rows. */
+final class LoadedCollection {
+
+	private final StoredValues values;
+
+	private final PersistentCollection<?> collection;
+
+	private final CollectionEntry entry;
+
+	private final CollectionPersister persister;
+
+	private final Object owner;
+
+	private final Type type;
+
+	private final @Nullable Type keyType;
+
+	private final boolean replaced;
+
+	private final List<Element> current;
+
+	private final List<Element> known;
+
+	private final List<Element> stored;
+
+	/**
+	 * Read the rows of a collection.
+	 * @param row the copy of the collection's owner in {@code reader}
+	 */
+	@SuppressWarnings("removal") // the mapping model has no Type for the keys of a map
+	LoadedCollection(StoredValues values, PersistentCollection<?> collection, StatelessSession reader, Object row) {
+		this.values = values;
+
+		this.collection = collection;
+		this.entry = values.session().getPersistenceContextInternal().getCollectionEntry(collection);
+		this.persister = Objects.requireNonNull(this.entry.getLoadedPersister());
+		this.owner = Objects.requireNonNull(collection.getOwner());
+		this.type = this.persister.getCollectionType().getElementType(values.session().getFactory());
+		this.keyType = this.persister.hasIndex() ? this.persister.getIndexType() : null;
+		EntityPersister owners = this.persister.getOwnerEntityPersister();
+		String path = this.persister.getRole().substring(owners.getEntityName().length() + 1);
+		Object value = owners.getPropertyValue(this.owner, path);
+		this.replaced = !(value instanceof PersistentCollection<?> present
+				&& this.entry.equals(values.session().getPersistenceContextInternal().getCollectionEntry(present)));
+		this.current = Hibernate.isInitialized(value) ? elements(value) : List.of();
+		List<Element> snapshot = (this.entry.getSnapshot() != null) ? elements(this.entry.getSnapshot()) : this.current;
+		Object rows = owners.getPropertyValue(row, path);
+		reader.fetch(rows);
+		List<Element> found = elements(rows);
+		// The snapshot includes what was added while the collection was still lazy
+		OwningSide side = new OwningSide(values, this.owner);
+		this.known = withoutSurplus(snapshot, found, (element) -> side.isPending(element.value()));
+		this.stored = withoutSurplus(found, snapshot,
+				(element) -> side.isPending(values.managed(this.type, element.value())));
+	}
+
+	/** On an inverse side, drop the surplus elements that a pending change explains. */
+	private List<Element> withoutSurplus(List<Element> these, List<Element> those, Predicate<Element> pending) {
+		return this.persister.isInverse() ? without(these, without(these, those).stream().filter(pending).toList())
+				: these;
+	}
+
+	boolean isChanged() {
+		return differ(this.known, this.current, false);
+	}
+
+	void evictFromCache() {
+		this.values.session()
+			.getFactory()
+			.getCache()
+			.evictCollectionData(this.persister.getRole(), this.entry.getLoadedKey());
+	}
+
+	boolean isStale() {
+		return differ(this.known, this.stored, true);
+	}
+
+	/**
+	 * Return whether a refresh keeps what the caller has changed. The inverse side of an
+	 * association is also stale after the caller has set only the owning side, which is
+	 * no conflict. Then the session already has the new elements.
+	 */
+	boolean isRefreshable() {
+		if (this.replaced || this.collection instanceof PersistentIdentifierBag) {
+			return false;
+		}
+		return !isChanged()
+				|| (this.persister.isInverse() && this.keyType == null && without(this.stored, this.known).stream()
+					.allMatch((element) -> this.values.managed(this.type, element.value()) != null));
+	}
+
+	/** Change the contents only, because the caller may refer to the collection. */
+	void refresh(ReplacedValues replacedValues) {
+		List<Element> added = without(without(this.current, this.known), this.stored);
+		List<Element> removed = without(this.known, this.current);
+		Pool unused = new Pool(this.current, true);
+		List<Element> fresh = this.stored.stream()
+			.map((row) -> Objects.requireNonNullElseGet(unused.take(row), () -> adopt(row)))
+			.toList();
+		unused.rest().forEach((element) -> replacedValues.watch(this.type, element.value()));
+		spareIterators(replacedValues);
+		fill(fresh);
+		this.entry.postInitialize(this.collection, this.values.session());
+		this.collection.clearDirty();
+		if (!added.isEmpty() || !removed.isEmpty()) {
+			fill(Stream.concat(without(fresh, removed).stream(), added.stream()).toList());
+		}
+	}
+
+	/**
+	 * Give Hibernate's wrapper a new backing collection. Otherwise, a loop over the
+	 * collection that acquires a lock for each element would fail with a
+	 * {@code ConcurrentModificationException}. Hibernate has no method for this.
+	 */
+	private void spareIterators(ReplacedValues replacedValues) {
+		List<Field> fields = new ArrayList<>();
+		ReflectionUtils.doWithFields(this.collection.getClass(), fields::add, (field) -> field.trySetAccessible()
+				&& this.collection.isWrapper(ReflectionUtils.getField(field, this.collection)));
+		Object backing = this.persister.getCollectionSemantics().instantiateRaw(this.stored.size(), this.persister);
+		for (Field field : fields) {
+			Object old = ReflectionUtils.getField(field, this.collection);
+			replacedValues.watch(() -> isApplied(elements(old)));
+			ReflectionUtils.setField(field, this.collection, backing);
+		}
+	}
+
+	/** Return whether the collection reflects what was done to its old contents. */
+	private boolean isApplied(List<Element> old) {
+		Pool present = new Pool(elements(this.collection), false);
+		return without(old, this.current).isEmpty()
+				&& without(this.current, old).stream().allMatch((removed) -> present.take(removed) == null);
+	}
+
+	@SuppressWarnings("unchecked")
+	private void fill(List<Element> elements) {
+		if (this.collection instanceof Map<?, ?> map) {
+			map.clear();
+			elements.forEach((element) -> ((Map<Object, Object>) map).put(element.key(), element.value()));
+		}
+		else {
+			Collection<Object> target = (Collection<Object>) this.collection;
+			target.clear();
+			elements.forEach((element) -> target.add(element.value()));
+		}
+	}
+
+	private Element adopt(Element row) {
+		return new Element((this.keyType != null) ? this.values.adopt(this.keyType, row.key(), this.owner) : null,
+				this.values.adopt(this.type, row.value(), this.owner));
+	}
+
+	private List<Element> elements(@Nullable Object container) {
+		List<Element> elements = new ArrayList<>();
+		if (container instanceof Map<?, ?> map) { // also the snapshot of a set
+			map.forEach((key, value) -> elements.add(new Element(key, value)));
+		}
+		else {
+			for (Object value : (container instanceof Collection<?> all) ? all.toArray()
+					: ObjectUtils.toObjectArray(container)) {
+				elements.add(new Element(elements.size(), value));
+			}
+		}
+		if (this.persister.isOneToMany() && this.keyType == null) {
+			// A fetch join can repeat the elements of a bag
+			Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+			elements.removeIf((element) -> !seen.add(element.value()));
+		}
+		return elements;
+	}
+
+	private boolean differ(List<Element> these, List<Element> those, boolean rounded) {
+		Pool pool = new Pool(these, rounded);
+		return these.size() != those.size() || those.stream().anyMatch((element) -> pool.take(element) == null);
+	}
+
+	private List<Element> without(List<Element> these, List<Element> those) {
+		Pool pool = new Pool(those, false);
+		return these.stream().filter((element) -> pool.take(element) == null).toList();
+	}
+
+	/** An element with its index or key, which counts only if the database stores it. */
+	private record Element(@Nullable Object key, @Nullable Object value) {
+	}
+
+	/** Elements that are matched once each, without their own {@code equals}. */
+	private final class Pool {
+
+		private final Map<Integer, List<Element>> buckets = new HashMap<>();
+
+		private final boolean rounded;
+
+		Pool(List<Element> elements, boolean rounded) {
+			this.rounded = rounded;
+			elements.forEach((element) -> bucket(element).add(element));
+		}
+
+		@Nullable Element take(Element wanted) {
+			List<Element> bucket = bucket(wanted);
+			for (int i = 0; i < bucket.size(); i++) {
+				if (matches(LoadedCollection.this.keyType, bucket.get(i).key(), wanted.key())
+						&& matches(LoadedCollection.this.type, bucket.get(i).value(), wanted.value())) {
+					return bucket.remove(i);
+				}
+			}
+			return null;
+		}
+
+		Stream<Element> rest() {
+			return this.buckets.values().stream().flatMap(List::stream);
+		}
+
+		private boolean matches(@Nullable Type type, @Nullable Object present, @Nullable Object wanted) {
+			StoredValues values = LoadedCollection.this.values;
+			return type == null
+					|| (this.rounded ? values.isStored(type, present, wanted) : values.isSame(type, present, wanted));
+		}
+
+		private List<Element> bucket(Element element) {
+			return this.buckets.computeIfAbsent(
+					LoadedCollection.this.values.hash(LoadedCollection.this.type, element.value()),
+					(hash) -> new ArrayList<>());
+		}
+
+	}
+
+}
