@@ -150,6 +150,11 @@ public final class PersistenceContextRefresh
 	}
 
 	@Override
+	public void entering(ManagedLease lease) {
+		locked(lease);
+	}
+
+	@Override
 	public void reentering(ManagedLease lease) {
 		sessions().forEach((session) -> this.cache.begin(session, lease));
 	}

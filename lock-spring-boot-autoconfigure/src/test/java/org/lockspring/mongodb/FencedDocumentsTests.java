@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockMode;
+import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
@@ -22,6 +23,7 @@ import org.lockspring.fencing.HeldToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.UsesServer;
+import org.springframework.core.io.Resource;
 import org.springframework.data.mongodb.core.MongoTemplate;
 import org.springframework.data.mongodb.core.query.Update;
 
@@ -135,6 +137,20 @@ class FencedDocumentsTests extends GuardedResourceContract {
 			return this.documents.update("three", Update.update("balance", balance + 1), Account.class);
 		});
 		assertThat(mongo.findById("three", Account.class)).isEqualTo(new Account("three", 6));
+	}
+
+	@Test
+	void refusalAfterAnAcceptedUpdateIsAnUnknownOutcome() {
+		mongo.insert(new Account("four", 5));
+		LockTemplate locks = new LockTemplate(new MemoryLockBackend(), new LockSettings("app"));
+		assertThatExceptionOfType(LockOutcomeUnknownException.class)
+			.isThrownBy(() -> locks.execute(LockRequest.of("four").withMode(LockMode.CORRECTNESS), (lease) -> {
+				this.documents.claim("four", Account.class);
+				this.documents.update("four", Update.update("balance", 6), Account.class);
+				with(new FencingToken(Long.MAX_VALUE, "b"), () -> this.documents.claim("four", Account.class));
+				return this.documents.delete("four", Account.class);
+			}))
+			.withCauseInstanceOf(StaleFencingTokenException.class);
 	}
 
 	private record Account(String id, long balance) {

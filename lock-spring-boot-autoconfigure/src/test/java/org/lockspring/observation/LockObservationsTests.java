@@ -239,20 +239,17 @@ class LockObservationsTests {
 			this.locks.execute(CORRECT.withCaller("Orders#bill"), (lease) -> CurrentLock.fencingToken());
 		}
 		assertThat(this.meters.get("lock.hold.unused.token").counter().count()).isEqualTo(5);
-		assertThat(output).containsOnlyOnce("nothing has read or claimed its fencing token")
+		assertThat(output).containsOnlyOnce("did not read its fencing token")
 			.contains("of Orders#ship has mode = CORRECTNESS")
 			.doesNotContain("Orders#bill");
 	}
 
-	/** A call may end before it has anything to write. */
 	@Test
-	void methodThatHasUsedATokenIsNotReported(CapturedOutput output) {
-		this.locks.execute(CORRECT, LockLease::isValid);
+	void firstCallWithoutAUseIsReportedAlthoughOthersHaveUsedTheToken(CapturedOutput output) {
 		this.locks.execute(CORRECT, LockLease::fencingToken);
-		for (int i = 0; i < 5; i++) {
-			this.locks.execute(CORRECT, LockLease::isValid);
-		}
-		assertThat(output).doesNotContain("nothing has read or claimed its fencing token");
+		assertThat(output).doesNotContain("did not read its fencing token");
+		this.locks.execute(CORRECT, LockLease::isValid);
+		assertThat(output).contains("did not read its fencing token");
 	}
 
 	@Test

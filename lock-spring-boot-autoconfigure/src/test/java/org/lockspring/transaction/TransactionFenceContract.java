@@ -888,7 +888,7 @@ abstract class TransactionFenceContract {
 
 	@Test
 	@Tag("slow")
-	void threadsThatShareALeaseDoNotBlockEachOtherForever() {
+	void threadsThatShareALostLeaseDoNotBlockEachOtherForever() {
 		Client client = client();
 		// If this thread stands still for too long, the other one has committed by then
 		Throwable others = await().pollInSameThread()
@@ -900,7 +900,9 @@ abstract class TransactionFenceContract {
 	private Throwable outcomeOfAThreadThatWroteTheSameRowBefore(Client client) throws Exception {
 		CountDownLatch hasWritten = new CountDownLatch(1);
 		AtomicReference<Future<Throwable>> other = new AtomicReference<>();
-		client.locks.execute(Client.REQUEST, (lease) -> {
+		try (LockLease lease = client.locks.acquire(Client.REQUEST)) {
+			// If the store confirmed the lease, both would commit
+			this.store.reset();
 			client.transaction.executeWithoutResult((status) -> {
 				other.set(this.threads.submit(
 						() -> catchThrowable(() -> CurrentLock.with(lease, () -> client.transaction.execute((inner) -> {
@@ -912,8 +914,7 @@ abstract class TransactionFenceContract {
 				assertThat(catchThrowable(hasWritten::await)).isNull();
 				client.write(10); // waits for the other thread, which wants to commit
 			});
-			return null;
-		});
+		}
 		return other.get().get(1, TimeUnit.MINUTES);
 	}
 

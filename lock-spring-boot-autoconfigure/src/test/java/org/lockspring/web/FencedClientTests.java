@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
@@ -22,13 +23,14 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
+import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.ManagedLease;
 import org.lockspring.core.ReactiveLockTemplate;
-
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -44,6 +46,7 @@ import org.springframework.boot.restclient.autoconfigure.service.HttpServiceClie
 import org.springframework.boot.webclient.autoconfigure.WebClientAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.client.ClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
@@ -148,6 +151,33 @@ class FencedClientTests {
 		CurrentLock.with(lease, () -> assertThatThrownBy(() -> client.get(url("localhost", "/")))
 			.hasStackTraceContaining(LockLostException.class.getName()));
 		assertThat(received).isEmpty();
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "GET, false", "POST, false", "GET, true", "POST, true" })
+	void lossAfterARequestThatMayWriteIsAnUnknownOutcome(String name, boolean reactive) {
+		HttpMethod method = HttpMethod.valueOf(name);
+		assertThatThrownBy(() -> locked((lease) -> {
+			if (reactive) {
+				context.getBean(WebClient.Builder.class)
+					.build()
+					.method(method)
+					.uri(url("localhost", "/"))
+					.retrieve()
+					.toBodilessEntity()
+					.block();
+			}
+			else {
+				context.getBean(RestClient.Builder.class)
+					.build()
+					.method(method)
+					.uri(url("localhost", "/"))
+					.retrieve()
+					.toBodilessEntity();
+			}
+			((ManagedLease) lease).lose(new IllegalStateException("revoked"));
+			return header(lease);
+		})).isInstanceOf(name.equals("GET") ? LockLostException.class : LockOutcomeUnknownException.class);
 	}
 
 	@Test
