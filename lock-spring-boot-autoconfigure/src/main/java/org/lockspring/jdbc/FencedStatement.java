@@ -40,6 +40,7 @@ final class FencedStatement implements InvocationHandler {
 	}
 
 	@Override
+	@SuppressWarnings("NullAway") // it does not see that a callback may return null
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		String name = method.getName();
 		boolean writingBatch = this.batchWrites && name.endsWith("Batch");

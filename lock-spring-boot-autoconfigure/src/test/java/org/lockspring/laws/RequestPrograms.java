@@ -80,15 +80,6 @@ final class RequestPrograms implements ProgramFamily<RequestPrograms.Step> {
 		if (fails && !program.has(Answer.DONE) && locked.isRememberedAsDone()) {
 			return Verdict.violates("honest outcome", "work that was rolled back counts as done");
 		}
-		// A known limit: the fence claims again in a transaction that PostgreSQL has
-		// aborted
-		if (program.has(Entrance.ONCE_WITH_LEASE) && program.has(Caller.OUTER)
-				&& program.has(Ending.ROLL_BACK_SQL_ERROR) && !actual.equals(expected)
-				&& actual.equals(expected.stream()
-					.map((seen) -> seen.equals("UnexpectedRollbackException") ? "UncategorizedSQLException" : seen)
-					.toList())) {
-			return Verdict.holds("rolled back with the fence's exception");
-		}
 		return actual.equals(expected) ? Verdict.holds(program.get(Answer.class).name().toLowerCase(Locale.ROOT))
 				: Verdict.violates("transparency", actual + " instead of " + expected);
 	}
