@@ -11,8 +11,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
+import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
+import org.lockspring.r2dbc.R2dbcLeaseParticipant;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -29,6 +31,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -42,12 +45,23 @@ import org.springframework.transaction.ReactiveTransactionManager;
 		beforeName = "org.springframework.boot.r2dbc.autoconfigure.R2dbcTransactionManagerAutoConfiguration",
 		before = LockAutoConfiguration.class)
 @ConditionalOnClass({ ConnectionFactory.class, R2dbcTransactionManager.class })
-@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+@EnableConfigurationProperties(LockProperties.class)
 public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LockR2dbcAutoConfiguration.class);
 
 	@Bean
+	@ConditionalOnMissingBean
+	R2dbcLeaseParticipant distributedLockR2dbcLeaseParticipant(LockProperties properties,
+			ListableBeanFactory beanFactory) {
+		boolean jdbcGuard = beanFactory.containsBean("distributedLockSenderOnlyGuard")
+				|| (ClassUtils.isPresent("org.springframework.jdbc.core.JdbcTemplate", getClass().getClassLoader())
+						&& beanFactory.getBeanNamesForType(JdbcFencingGuard.class, false, false).length > 0);
+		return new R2dbcLeaseParticipant(properties.fencing().claimOnAcquire(), jdbcGuard);
+	}
+
+	@Bean
+	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
 	SmartInitializingSingleton distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
 			ObjectProvider<LockDefinitionValidator> definitions) {
 		return () -> definitions.ifAvailable((locked) -> {
@@ -76,7 +90,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnSingleCandidate(ConnectionFactory.class)
-	@EnableConfigurationProperties(LockProperties.class)
+	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
 	@Import(TransactionManagerReplacement.class)
 	static class Guarded implements AopInfrastructureBean {
 

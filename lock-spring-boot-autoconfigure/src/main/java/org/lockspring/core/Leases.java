@@ -61,6 +61,14 @@ final class Leases {
 		this.ended = true;
 	}
 
+	List<? extends LeaseParticipant> participants() {
+		return this.lines.participants();
+	}
+
+	Duration waitTime(LockRequest request) {
+		return Objects.requireNonNull(this.lines.settings().complete(request).waitTime());
+	}
+
 	boolean isGranting() {
 		return this.granting;
 	}

@@ -213,7 +213,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * acquires the same lock enters it again, and fails if the sender has lost it.
 	 * @return {@code null} if the sender does not hold the lock
 	 */
-	private @Nullable SenderLease heldBySender(LockRequest request) {
+	@Nullable SenderLease heldBySender(LockRequest request) {
 		for (LockLease lease : CurrentLock.leases()) {
 			if (lease instanceof SenderLease sent && sent.isOf(request.key(), this.settings)) {
 				return sent.reenter();

@@ -16,7 +16,9 @@ import reactor.core.publisher.Mono;
 /**
  * Runs reactive chains under a lock. Each subscription acquires the lock for itself. It
  * releases the lock when it completes, fails, or is cancelled, and signals its end after
- * the release. The thread of the subscriber is never blocked.
+ * the release. The thread of the subscriber is never blocked. Inside an R2DBC
+ * transaction, the lock is {@linkplain ReactiveParticipant kept} until the transaction
+ * ends.
  * <p>
  * The Reactor context of the chain contains the lease, and {@link #currentLease()}
  * returns it. An inner chain that requests the same key uses the same lease.
@@ -117,8 +119,12 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	}
 
 	private <T> Flux<T> run(LockRequest request, Function<LockLease, ? extends Publisher<T>> chain, boolean skips) {
-		return Flux.deferContextual(
-				(context) -> new ReactiveHold(this.template, request, ReactiveLeases.of(context)).run(chain, skips));
+		return Flux.deferContextual((context) -> {
+			ReactiveLeases outer = ReactiveLeases.of(context);
+			return ReactiveHold.currentTransaction(this.template)
+				.flatMapMany((transaction) -> new ReactiveHold(this.template, request, outer, transaction.orElse(null))
+					.run(chain, skips));
+		});
 	}
 
 	/**

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.SenderLockException;
@@ -27,6 +28,8 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 
 	private final SenderLocks locks;
 
+	private final LockTemplate template;
+
 	private final Scheduler blocking;
 
 	/**
@@ -37,6 +40,7 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 */
 	public ReactiveSenderLocks(SenderLocks locks, LockTemplate template) {
 		this.locks = locks;
+		this.template = template;
 		this.blocking = Schedulers.fromExecutor(template.blocking());
 	}
 
@@ -55,8 +59,9 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 			List<SenderLease> leases = outer
 				.with(() -> this.locks.leases(context.getOrDefault(FencingTokenHeader.NAME, null), resources));
 			List<SenderLease> entered = leases.stream().filter((lease) -> !outer.leases().contains(lease)).toList();
-			return Mono.fromRunnable(() -> this.locks.claim(entered))
-				.subscribeOn(this.blocking)
+			return ReactiveHold.currentTransaction(this.template)
+				.flatMap((transaction) -> Mono.fromRunnable(() -> claim(entered, transaction.orElse(null)))
+					.subscribeOn(this.blocking))
 				.thenMany(Flux.<T>deferContextual((inner) -> ReactiveLeases.of(inner).with(chain)))
 				.concatWith(Mono.defer(() -> Mono.justOrEmpty(SenderLocks.refusal(leases, null)).flatMap(Mono::error)))
 				.onErrorMap((ex) -> {
@@ -65,6 +70,15 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 				})
 				.contextWrite((around) -> add(around, entered));
 		});
+	}
+
+	private void claim(List<SenderLease> leases, ReactiveParticipant.@Nullable Transaction transaction) {
+		if (transaction == null) {
+			this.locks.claim(leases);
+		}
+		else {
+			leases.forEach((lease) -> transaction.enter(lease, () -> this.locks.claim(List.of(lease))));
+		}
 	}
 
 	private static Context add(Context context, List<SenderLease> leases) {

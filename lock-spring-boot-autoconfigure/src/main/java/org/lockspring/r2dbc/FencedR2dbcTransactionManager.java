@@ -1,23 +1,16 @@
 package org.lockspring.r2dbc;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
-import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
-import org.lockspring.LockLostException;
-import org.lockspring.LockMode;
-import org.lockspring.LockRequest;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.ReactiveLockTemplate;
-import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.r2dbc.connection.ConnectionHolder;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
@@ -37,15 +30,14 @@ import reactor.core.publisher.Mono;
  * </ol>
  * Read-only transactions are not fenced. A transaction inside another one
  * ({@code REQUIRES_NEW}) relies on the claim of the outer one, which it would otherwise
- * wait for.
+ * wait for. With an {@link R2dbcLeaseParticipant}, a lock that is acquired inside a
+ * transaction claims in it.
  *
  * @since 0.1.0
  */
 public class FencedR2dbcTransactionManager extends R2dbcTransactionManager implements AopInfrastructureBean {
 
 	private final R2dbcFencingGuard guard;
-
-	private final Map<Object, Fence> fences = new ConcurrentHashMap<>();
 
 	/**
 	 * Create a transaction manager.
@@ -74,101 +66,90 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 	@Override
 	protected Mono<Void> doBegin(TransactionSynchronizationManager current, Object transaction,
 			TransactionDefinition definition) {
-		Mono<Void> begun = super.doBegin(current, transaction, definition);
-		Fence outer = (Fence) current.getResource(this.guard);
-		if (definition.isReadOnly()
-				|| (outer != null && definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NESTED)) {
-			return begun;
+		if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NESTED
+				&& isExistingTransaction(transaction)) {
+			return super.doBegin(current, transaction, definition)
+				.then(Mono.justOrEmpty(currentClaims(current)).flatMap(TransactionClaims::savepointCreated));
 		}
 		// The database may answer on a thread that has no lease
-		return ReactiveLockTemplate.currentLeases()
-			.flatMap((leases) -> begun.then(Mono.defer(() -> fence(current, transaction, leases, outer))));
+		return ReactiveLockTemplate.currentLeases().flatMap((leases) -> {
+			AtomicBoolean settled = new AtomicBoolean();
+			return super.doBegin(current, transaction, definition)
+				.then(Mono.defer(() -> fence(current, transaction, definition, leases)))
+				.doOnTerminate(() -> settled.set(true))
+				.doOnCancel(() -> {
+					if (!settled.getAndSet(true)) {
+						abandon(current);
+					}
+				});
+		});
 	}
 
-	private Mono<Void> fence(TransactionSynchronizationManager current, Object transaction, List<LockLease> leases,
-			@Nullable Fence outer) {
-		// All transactions claim in the same order, which prevents deadlocks
-		List<LockLease> fenced = leases.stream()
-			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS)
-			.sorted((one, other) -> one.name().compareTo(other.name()))
-			.toList();
-		if (fenced.isEmpty()) {
-			return Mono.empty();
-		}
-		Connection connection = connection(current);
-		Fence fence = new Fence(fenced, (outer != null) ? outer.claiming : connection, outer == null);
-		if (fence.outermost) {
-			current.bindResource(this.guard, fence);
-		}
-		this.fences.put(transaction, fence);
-		return claim(fence).onErrorResume((ex) -> Mono.from(connection.rollbackTransaction())
-			.then(doCleanupAfterCompletion(current, transaction))
-			.then(Mono.error(ex)));
+	private Mono<Void> fence(TransactionSynchronizationManager current, Object transaction,
+			TransactionDefinition definition, List<LockLease> leases) {
+		FencedTransaction fenced = new FencedTransaction(current, obtainConnectionFactory(), this.guard, transaction,
+				definition.isReadOnly());
+		fenced.register();
+		return fenced.claims()
+			.begin(leases)
+			.onErrorResume((ex) -> fenced.rollback()
+				.onErrorComplete()
+				.then(doCleanupAfterCompletion(current, transaction))
+				.then(Mono.error(ex)));
 	}
 
-	private Connection connection(TransactionSynchronizationManager current) {
-		ConnectionHolder holder = (ConnectionHolder) current.getResource(obtainConnectionFactory());
-		return Objects.requireNonNull(holder).getConnection();
-	}
-
-	private Mono<Void> claim(Fence fence) {
-		return Flux.fromIterable(fence.leases)
-			.concatMap((lease) -> this.guard.of(lease)
-				.claim(fence.claiming, lease.name(), Objects.requireNonNull(lease.fencingToken()))
-				// The chain may ignore the exception, and its caller must receive it
-				.doOnError(StaleFencingTokenException.class,
-						(refusal) -> notify(lease, (managed) -> managed.refuse(refusal))))
-			.then();
-	}
-
-	private static void notify(LockLease lease, Consumer<ManagedLease> event) {
-		if (lease instanceof ManagedLease managed) {
-			event.accept(managed);
-		}
+	/**
+	 * If a chain is cancelled while a transaction begins, Spring ends neither it nor
+	 * those that it has suspended. Their claims would block the keys forever.
+	 */
+	private void abandon(TransactionSynchronizationManager current) {
+		Flux.fromIterable(FencedTransaction.all(current))
+			.concatMapDelayError(FencedTransaction::abandon)
+			.subscribe(null, (ex) -> this.logger.warn("A cancelled transaction could not be rolled back", ex));
 	}
 
 	@Override
 	protected Mono<Void> doCommit(TransactionSynchronizationManager current, GenericReactiveTransaction status) {
-		Fence fence = this.fences.get(status.getTransaction());
+		FencedTransaction fenced = find(current, status.getTransaction());
 		Mono<Void> commit = Mono.defer(() -> super.doCommit(current, status));
-		return (fence == null) ? commit : Mono.defer(() -> check(fence))
-			// Whatever the caller does with the exception, nothing may be committed
-			.onErrorResume((ex) -> Mono.from(connection(current).rollbackTransaction()).then(Mono.error(ex)))
-			.then(commit)
-			// A later loss of the lock does not undo this
-			.doOnSuccess(
-					(done) -> fence.leases.forEach((lease) -> notify(lease, (managed) -> managed.committed(false))));
+		return (fenced == null) ? commit
+				: fenced.complete()
+					.then(fenced.claims().check())
+					.onErrorMap(R2dbcException.class, (ex) -> translateException("R2DBC commit", ex))
+					// Whatever the caller does with the exception, nothing may be
+					// committed
+					.onErrorResume((ex) -> fenced.rollback().then(Mono.error(ex)))
+					.then(commit)
+					.doOnSuccess((done) -> fenced.claims().committed());
 	}
 
-	private Mono<Void> check(Fence fence) {
-		for (LockLease lease : fence.leases) {
-			if (!lease.isValid()) {
-				return Mono.error(new LockLostException(
-						"Lock %s was lost or closed before the transaction committed; it is rolled back"
-							.formatted(LockRequest.describe(lease.key()))));
-			}
-		}
-		return claim(fence);
+	@Override
+	protected Mono<Void> doRollback(TransactionSynchronizationManager current, GenericReactiveTransaction status) {
+		FencedTransaction fenced = find(current, status.getTransaction());
+		Mono<Void> rollback = Mono.defer(() -> super.doRollback(current, status));
+		return (fenced != null) ? fenced.complete().then(rollback).then(fenced.claims().rolledBack()) : rollback
+			.then(Mono.justOrEmpty(currentClaims(current)).flatMap(TransactionClaims::rolledBackToSavepoint));
 	}
 
 	@Override
 	protected Mono<Void> doCleanupAfterCompletion(TransactionSynchronizationManager current, Object transaction) {
-		Fence fence = this.fences.remove(transaction);
-		if (fence != null && fence.outermost) {
-			current.unbindResource(this.guard);
-		}
-		return super.doCleanupAfterCompletion(current, transaction);
+		FencedTransaction fenced = find(current, transaction);
+		Mono<Void> cleanup = super.doCleanupAfterCompletion(current, transaction);
+		return (fenced != null) ? fenced.cleanUp(cleanup)
+				: cleanup.doOnSuccess((done) -> currentClaims(current).ifPresent(TransactionClaims::savepointReleased));
 	}
 
-	/**
-	 * The claims of one transaction.
-	 *
-	 * @param leases the leases whose tokens are claimed
-	 * @param claiming the connection of the outermost transaction, which has the claims
-	 * @param outermost whether that is this transaction
-	 */
-	private record Fence(List<LockLease> leases, Connection claiming, boolean outermost) {
+	/** Return {@code null} for a savepoint. */
+	private static @Nullable FencedTransaction find(TransactionSynchronizationManager current, Object transaction) {
+		return FencedTransaction.all(current).stream().filter((each) -> each.is(transaction)).findFirst().orElse(null);
+	}
 
+	private Optional<TransactionClaims> currentClaims(TransactionSynchronizationManager current) {
+		return FencedTransaction.all(current)
+			.stream()
+			.filter((each) -> each.guard().equals(this.guard) && each.isCurrent())
+			.findFirst()
+			.map(FencedTransaction::claims);
 	}
 
 }

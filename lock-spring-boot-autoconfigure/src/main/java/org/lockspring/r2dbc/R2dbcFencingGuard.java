@@ -1,11 +1,16 @@
 package org.lockspring.r2dbc;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockUnavailableException;
@@ -38,6 +43,10 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			AND (held.token < asked.token OR (held.token = asked.token
 				AND (held.owner IN ($3, $5) OR held.owner = '' OR asked.owner = '')))""";
 
+	// At SERIALIZABLE, PostgreSQL skips this: its scan would conflict with the claims of
+	// all other locks
+	private static final String NO_NEWER_INNER_COMMIT = "NOT EXISTS (SELECT 1 FROM lock_fence WHERE resource = $7 AND token > $2)";
+
 	// R2DBC does not report the width of a column, so each statement looks it up, and
 	// stores the digest ($5) of an owner ($3) that does not fit
 	private static final String POSTGRESQL = """
@@ -47,7 +56,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 				$4, CLOCK_TIMESTAMP())
 			ON CONFLICT (resource) DO UPDATE
 			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
-			WHERE\s""" + IF_ACCEPTED.replace("asked.", "excluded.");
+			WHERE\s""" + IF_ACCEPTED.replace("asked.", "excluded.")
+			+ " AND (current_setting('transaction_isolation') = 'serializable' OR " + NO_NEWER_INNER_COMMIT + ")";
 
 	private static final String H2 = """
 			MERGE INTO lock_fence AS held
@@ -59,11 +69,24 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			ON held.resource = asked.resource
 			WHEN NOT MATCHED THEN INSERT (resource, token, owner, namespace, updated_at)
 				VALUES (asked.resource, asked.token, asked.owner, asked.namespace, CURRENT_TIMESTAMP(6))
-			WHEN MATCHED AND %s
+			WHEN MATCHED AND %s AND %s
 			THEN UPDATE SET token = asked.token, owner = asked.owner, updated_at = CURRENT_TIMESTAMP(6)"""
-		.formatted(IF_ACCEPTED);
+		.formatted(IF_ACCEPTED, NO_NEWER_INNER_COMMIT);
 
-	private static final String FIND = "SELECT token, owner, namespace FROM lock_fence WHERE resource = $1";
+	private static final String FIND = "SELECT token, owner, namespace FROM lock_fence WHERE resource IN ($1, $2) "
+			+ "ORDER BY token DESC, resource = $2";
+
+	private static final String FIND_VERSION = "SELECT token || ' ' || EXTRACT(EPOCH FROM updated_at) "
+			+ "FROM lock_fence WHERE resource = $1";
+
+	// Unlike SELECT FOR UPDATE, this also waits for an uncommitted insert
+	private static final String LOCK_VERSION = """
+			INSERT INTO lock_fence AS held (resource, token, owner, namespace, updated_at)
+			VALUES ($1, $2, '', $3, CLOCK_TIMESTAMP())
+			ON CONFLICT (resource) DO UPDATE SET token = held.token
+			RETURNING token || ' ' || EXTRACT(EPOCH FROM updated_at)""";
+
+	private static final ThreadLocal<@Nullable List<R2dbcFencingGuard>> claimingLater = new ThreadLocal<>();
 
 	private final ConnectionFactory connectionFactory;
 
@@ -115,22 +138,99 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 	 */
 	@Override
 	public void claim(String resource, FencingToken token) {
+		List<R2dbcFencingGuard> skipped = claimingLater.get();
+		if (skipped == null || skipped.stream().noneMatch((guard) -> guard.senders.equals(this.senders))) {
+			try {
+				claimAndCommit(resource, token).block();
+			}
+			catch (RuntimeException ex) {
+				// The thread may be interrupted, or one that must not block
+				throw translate(resource, ex);
+			}
+		}
+	}
+
+	/**
+	 * Run an action in which some guards do not claim, because their open transactions
+	 * will. A second connection for each caller could exhaust the pool.
+	 */
+	static void withoutClaims(List<R2dbcFencingGuard> guards, Runnable action) {
+		claimingLater.set(guards);
 		try {
-			Mono.usingWhen(this.connectionFactory.create(), (connection) -> claim(connection, resource, token),
-					Connection::close)
-				.timeout(this.claimTimeout)
-				.block();
+			action.run();
 		}
-		catch (StaleFencingTokenException | InvalidLockDefinitionException ex) {
-			throw ex;
+		finally {
+			claimingLater.remove();
 		}
-		catch (RuntimeException ex) {
-			throw new LockUnavailableException(
-					"The fencing guard cannot claim '%s' in its database within %d ms: %s. %s".formatted(resource,
-							this.claimTimeout.toMillis(), ex.getMessage(),
-							"A transaction of an older holder may still be open, or the table lock_fence is missing"),
-					ex, true);
+	}
+
+	Mono<Void> claimAndCommit(String resource, FencingToken token) {
+		return withConnection(resource, (connection) -> claim(connection, resource, token));
+	}
+
+	/**
+	 * Claim on another connection than that of a PostgreSQL transaction with a snapshot,
+	 * and fail if the snapshot lacks the previous claim.
+	 */
+	Mono<Void> claimBeside(Connection snapshot, String resource, FencingToken token) {
+		Predicate<String> foreign = (version) -> !version.startsWith(token + " ");
+		return withConnection(resource,
+				(connection) -> Mono.from(connection.beginTransaction(IsolationLevel.READ_COMMITTED))
+					.then(text(connection.createStatement(LOCK_VERSION)
+						.bind(0, resource)
+						.bind(1, token.value())
+						.bind(2, this.namespace)))
+					.delayUntil((previous) -> claim(connection, resource, token))
+					.delayUntil((previous) -> connection.commitTransaction()))
+			.filter(foreign)
+			.flatMap((previous) -> text(snapshot.createStatement(FIND_VERSION).bind(0, resource))
+				.filter((seen) -> foreign.test(seen) && !seen.equals(previous)))
+			.flatMap((stale) -> Mono.error(new LockUnavailableException(
+					("The transaction's snapshot is older than the last holder of '%s'. Retry the whole transaction, "
+							+ "acquire the lock before it begins, or use READ_COMMITTED")
+						.formatted(resource),
+					null, true)));
+	}
+
+	private static Mono<String> text(Statement query) {
+		return Flux.defer(query::execute)
+			.flatMap((result) -> result.map((row, metadata) -> String.valueOf(row.get(0))))
+			.last("");
+	}
+
+	private <T> Mono<T> withConnection(String resource, Function<Connection, Mono<T>> statements) {
+		return Mono.defer(() -> Mono.usingWhen(this.connectionFactory.create(), statements, Connection::close))
+			.timeout(this.claimTimeout)
+			.onErrorMap(Exception.class, (ex) -> translate(resource, ex));
+	}
+
+	private RuntimeException translate(String resource, Exception failure) {
+		if (failure instanceof StaleFencingTokenException || failure instanceof InvalidLockDefinitionException
+				|| failure instanceof LockUnavailableException) {
+			return (RuntimeException) failure;
 		}
+		return new LockUnavailableException(
+				"The fencing guard cannot claim '%s' in its database within %d ms: %s. %s".formatted(resource,
+						this.claimTimeout.toMillis(), failure.getMessage(),
+						"A transaction of an older holder may still be open, or the table lock_fence is missing"),
+				failure, true);
+	}
+
+	Mono<Void> limitWait(Connection transaction, Mono<Void> claim) {
+		return PostgresTransaction.limitWait(transaction, this.claimTimeout, claim);
+	}
+
+	/**
+	 * Store a token in a second row, as part of an inner transaction. The outer one has
+	 * locked the main row, and its rollback would let older holders overwrite the inner
+	 * commit.
+	 */
+	Mono<Void> claimInner(Connection connection, String resource, FencingToken token) {
+		return this.senders.claim(connection, inner(resource), token);
+	}
+
+	private static String inner(String resource) {
+		return "#inner:" + StoredOwner.digest(resource);
 	}
 
 	@Override
@@ -160,7 +260,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			.bind(2, token.owner())
 			.bind(3, this.namespace)
 			.bind(4, StoredOwner.digest(token.owner()))
-			.bind(5, equals(this.senders));
+			.bind(5, equals(this.senders))
+			.bind(6, inner(resource));
 		return Flux.from(statement.execute())
 			.flatMap(Result::getRowsUpdated)
 			.reduce(0L, Long::sum)
@@ -168,7 +269,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 	}
 
 	private Mono<Void> refuse(Connection connection, String resource, FencingToken token) {
-		return Flux.from(connection.createStatement(FIND).bind(0, resource).execute())
+		return Flux.from(connection.createStatement(FIND).bind(0, resource).bind(1, inner(resource)).execute())
 			.flatMap((result) -> result.map((row, metadata) -> {
 				FencingToken newest = new FencingToken(row.get("token", Long.class), row.get("owner", String.class));
 				String origin = row.get("namespace", String.class);

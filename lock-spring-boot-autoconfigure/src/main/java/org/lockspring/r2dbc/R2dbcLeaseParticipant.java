@@ -1,0 +1,151 @@
+package org.lockspring.r2dbc;
+
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+
+import io.r2dbc.spi.R2dbcException;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.core.ManagedLease;
+import org.lockspring.core.ReactiveParticipant;
+import org.lockspring.fencing.FencingTokenRegressionException;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.transaction.reactive.TransactionContextManager;
+import org.springframework.transaction.reactive.TransactionSynchronization;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Keeps a lock that is acquired inside a reactive transaction until that transaction
+ * ends. The next holder could otherwise read the old data. If the transaction belongs to
+ * a {@link FencedR2dbcTransactionManager}, it also claims the fencing token.
+ *
+ * @since 0.1.0
+ */
+public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfrastructureBean {
+
+	private final boolean claimOnAcquire;
+
+	private final boolean jdbcGuard;
+
+	/**
+	 * Create a participant.
+	 * @param claimOnAcquire whether a lease claims on another connection if the
+	 * transaction cannot write
+	 * @param jdbcGuard whether the application also has a JDBC guard, which may use the
+	 * same table
+	 */
+	public R2dbcLeaseParticipant(boolean claimOnAcquire, boolean jdbcGuard) {
+		this.claimOnAcquire = claimOnAcquire;
+		this.jdbcGuard = jdbcGuard;
+	}
+
+	@Override
+	public Mono<Transaction> currentTransaction() {
+		return TransactionContextManager.currentContext()
+			.onErrorComplete(NoTransactionException.class)
+			.map(Joined::new);
+	}
+
+	private final class Joined implements Transaction {
+
+		private final TransactionContext context;
+
+		private final TransactionSynchronizationManager chain;
+
+		/** One transaction for each database, innermost first. */
+		private final List<FencedTransaction> fenced;
+
+		private final @Nullable TransactionEnd end;
+
+		Joined(TransactionContext context) {
+			this.context = context;
+			this.chain = new TransactionSynchronizationManager(context);
+			this.fenced = FencedTransaction.all(this.chain).stream().filter(FencedTransaction::isCurrent).toList();
+			this.end = this.fenced.isEmpty() ? synchronization(context) : this.fenced.get(this.fenced.size() - 1).end();
+		}
+
+		/** Return the end of a transaction that another kind of manager has begun. */
+		private static @Nullable TransactionEnd synchronization(TransactionContext context) {
+			Set<TransactionSynchronization> callbacks = context.getSynchronizations();
+			if (callbacks == null || !context.isActualTransactionActive()) {
+				return null;
+			}
+			TransactionEnd end = callbacks.stream()
+				.filter(TransactionEnd.class::isInstance)
+				.map(TransactionEnd.class::cast)
+				.findFirst()
+				.orElseGet(TransactionEnd::new);
+			callbacks.add(end);
+			return end;
+		}
+
+		@Override
+		public <T> T shared(Class<T> type, Supplier<T> factory) {
+			synchronized (this.context) {
+				return type.cast(this.context.getResources().computeIfAbsent(type, (absent) -> factory.get()));
+			}
+		}
+
+		@Override
+		public void enter(ManagedLease lease, Runnable admission) {
+			// A call that the transaction does not wait for may outlive it
+			List<FencedTransaction> open = this.fenced.stream().filter(FencedTransaction::isOpen).toList();
+			// Another guard of the same table would wait for a claim in the transaction,
+			// so it claims first or not at all
+			if (!lease.isSent() || FencedTransaction.all(this.chain)
+				.stream()
+				.noneMatch((each) -> each.isOpen() && each.claims().holds(lease))) {
+				R2dbcFencingGuard.withoutClaims(open.stream().map(FencedTransaction::guard).toList(), admission);
+			}
+			if (lease.mode() == LockMode.CORRECTNESS) {
+				open.forEach((transaction) -> claim(lease, transaction));
+			}
+		}
+
+		private void claim(ManagedLease lease, FencedTransaction transaction) {
+			try {
+				transaction.claims()
+					.enter(lease, R2dbcLeaseParticipant.this.claimOnAcquire, R2dbcLeaseParticipant.this.jdbcGuard)
+					.block();
+			}
+			catch (StaleFencingTokenException ex) {
+				throw (ex instanceof FencingTokenRegressionException || !lease
+					.isConfirmed()) ? ex : new FencingTokenRegressionException(ex.getResource(), ex.getPresented(),
+							ex.getNewest(),
+							"the store confirms that nobody has acquired the lock since, so it has lost its counter. "
+									+ "lock.fencing.heal=true raises the counter");
+			}
+			catch (R2dbcException ex) {
+				throw new LockUnavailableException(
+						("Lock %s could not be claimed in the open transaction: %s. Another holder's transaction "
+								+ "may still be open, or have committed after this one's snapshot. Retry the whole "
+								+ "transaction, or acquire the lock before it begins")
+							.formatted(LockRequest.describe(lease.key()), ex.getMessage()),
+						ex, true);
+			}
+		}
+
+		@Override
+		public boolean keep(Mono<Void> release) {
+			return this.end != null && this.end.add(release);
+		}
+
+		@Override
+		public Mono<Void> resumed() {
+			return Flux.fromIterable(this.fenced)
+				.filter(FencedTransaction::isOpen)
+				.concatMap(FencedTransaction::resumed)
+				.then();
+		}
+
+	}
+
+}

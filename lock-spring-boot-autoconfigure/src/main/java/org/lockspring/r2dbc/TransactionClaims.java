@@ -1,0 +1,252 @@
+package org.lockspring.r2dbc;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Function;
+
+import io.r2dbc.spi.Connection;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
+import org.lockspring.LockMode;
+import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.LockRequest;
+import org.lockspring.core.ManagedLease;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StaleFencingTokenException;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * The claims of one transaction. A row of {@code lock_fence} belongs to the first open
+ * transaction of a chain that claims it. Inner transactions rely on that claim, which
+ * they would otherwise wait for.
+ */
+final class TransactionClaims {
+
+	private static final Log logger = LogFactory.getLog(TransactionClaims.class);
+
+	private final R2dbcFencingGuard guard;
+
+	private final TransactionConnection connection;
+
+	private final boolean readOnly;
+
+	private final @Nullable TransactionClaims outer;
+
+	/** The leases that must be valid at the commit. */
+	private final Set<LockLease> leases = ConcurrentHashMap.newKeySet();
+
+	/** The leases that claim on another connection. */
+	private final Set<LockLease> beside = ConcurrentHashMap.newKeySet();
+
+	/** The newest lease of each row that this transaction has locked. */
+	private final Map<String, LockLease> rows = new ConcurrentHashMap<>();
+
+	/** The rows that were locked before each savepoint, innermost first. */
+	private final Deque<Set<String>> savepoints = new ConcurrentLinkedDeque<>();
+
+	/** The leases under which an inner transaction has committed. */
+	private final Set<LockLease> committedInside = ConcurrentHashMap.newKeySet();
+
+	TransactionClaims(R2dbcFencingGuard guard, TransactionConnection connection, boolean readOnly,
+			@Nullable TransactionClaims outer) {
+		this.guard = guard;
+		this.connection = connection;
+		this.readOnly = readOnly;
+		this.outer = outer;
+	}
+
+	/** Claim the tokens of the leases under which the transaction begins. */
+	Mono<Void> begin(List<LockLease> held) {
+		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this.leases::add);
+		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty()
+				: this.connection.run(() -> inOrder(this.leases, (lease) -> reported(lease, claim(lease, false))));
+	}
+
+	/** Return whether this transaction or an outer one has locked the row for a token. */
+	boolean holds(LockLease lease) {
+		LockLease claimed = owner(lease).rows.get(lease.name());
+		return claimed != null && token(claimed).equals(token(lease));
+	}
+
+	/**
+	 * Claim the token of a lease that enters the open transaction.
+	 * @param claimOnAcquire whether to claim on another connection if the transaction
+	 * cannot write
+	 * @param claimedByJdbc whether a JDBC guard may just have changed the row, which a
+	 * snapshot then cannot lock
+	 */
+	Mono<Void> enter(LockLease lease, boolean claimOnAcquire, boolean claimedByJdbc) {
+		Mono<Void> ahead = claimOnAcquire ? this.guard.of(lease).claimAndCommit(lease.name(), token(lease))
+				: Mono.empty();
+		return this.connection.run(() -> {
+			if (this.leases.contains(lease)) {
+				return Mono.empty();
+			}
+			Mono<Void> claim = claim(lease, true);
+			if ((this.readOnly || claimedByJdbc) && !owner(lease).rows.containsKey(lease.name())) {
+				Mono<Void> withoutSnapshot = this.readOnly ? ahead : claim;
+				claim = PostgresTransaction.hasSnapshot(this.connection.get())
+					.flatMap((snapshot) -> (snapshot && claimOnAcquire) ? this.guard.of(lease)
+						.claimBeside(this.connection.get(), lease.name(), token(lease))
+						.doOnSuccess((done) -> this.beside.add(lease)) : withoutSnapshot);
+			}
+			// The critical section may still begin a transaction of its own
+			return claim.onErrorResume(PostgresTransaction::isAborted, (ex) -> ahead)
+				.doOnSuccess((done) -> this.leases.add(lease));
+		});
+	}
+
+	private TransactionClaims owner(LockLease lease) {
+		for (TransactionClaims each = this; each != null; each = each.outer) {
+			if (each.rows.containsKey(lease.name())) {
+				return each;
+			}
+		}
+		return this;
+	}
+
+	private Mono<Void> claim(LockLease lease, boolean limitsWait) {
+		TransactionClaims owner = owner(lease);
+		return equals(owner) ? claimHere(lease, limitsWait)
+				: owner.connection.run(() -> owner.claimHere(lease, limitsWait))
+					.onErrorResume(PostgresTransaction::isAborted, (ex) -> claimHere(lease, true));
+	}
+
+	private Mono<Void> claimHere(LockLease lease, boolean limitsWait) {
+		Mono<Void> claim = Mono
+			.defer(() -> this.guard.of(lease).claim(this.connection.get(), lease.name(), token(lease)));
+		return (limitsWait ? this.guard.limitWait(this.connection.get(), claim) : claim)
+			.doOnSuccess((done) -> this.rows.put(lease.name(), lease))
+			// An error releases only the rows that were locked after the last savepoint
+			.onErrorComplete((ex) -> PostgresTransaction.isAborted(ex) && precedesSavepoint(lease) && holds(lease));
+	}
+
+	private boolean precedesSavepoint(LockLease lease) {
+		Set<String> locked = this.savepoints.peek();
+		return locked != null && locked.contains(lease.name());
+	}
+
+	/** Check right before the commit that the transaction may commit. */
+	Mono<Void> check() {
+		return this.readOnly ? Mono.empty() : inOrder(this.leases, (lease) -> reported(lease, check(lease)))
+			// The commit will fail, as it does without a lock
+			.onErrorComplete(PostgresTransaction::isAborted)
+			.onErrorMap(
+					(ex) -> (ex instanceof LockLostException || ex instanceof StaleFencingTokenException)
+							&& !this.committedInside.isEmpty(),
+					(ex) -> new LockOutcomeUnknownException(ex.getMessage()
+							+ ". An inner transaction has committed under the lock. Check the data before you "
+							+ "repeat the call, or do everything in one transaction", ex));
+	}
+
+	private Mono<Void> check(LockLease lease) {
+		if (!lease.isValid()) {
+			return Mono.error(new LockLostException(
+					"Lock %s was lost or closed before the transaction committed; it is rolled back"
+						.formatted(LockRequest.describe(lease.key()))));
+		}
+		if (this.beside.contains(lease)) {
+			return this.guard.of(lease).claimAndCommit(lease.name(), token(lease));
+		}
+		// One transaction may serve several tokens of a key, in their order
+		return claim(owner(lease).rows.getOrDefault(lease.name(), lease), false).then(Mono.defer(() -> {
+			TransactionClaims owner = owner(lease);
+			return (equals(owner) || owner.committedInside.contains(lease)) ? Mono.empty()
+					: this.guard.claimInner(this.connection.get(), lease.name(), token(lease));
+		}));
+	}
+
+	/** The chain may ignore a refusal, and its caller must receive it. */
+	private Mono<Void> reported(LockLease lease, Mono<Void> claim) {
+		return claim.doOnError(StaleFencingTokenException.class, (refusal) -> {
+			// After a commit, the caller must not hear that nothing was committed
+			if (lease instanceof ManagedLease managed && (managed.isSent() || this.committedInside.isEmpty())) {
+				managed.refuse(refusal);
+			}
+		});
+	}
+
+	/** Note the commit, which a later loss of a lock does not undo. */
+	void committed() {
+		if (this.readOnly) {
+			return;
+		}
+		for (TransactionClaims each = this.outer; each != null; each = each.outer) {
+			each.committedInside.addAll(this.leases);
+		}
+		for (LockLease lease : this.leases) {
+			if (lease instanceof ManagedLease managed) {
+				managed.committed(false);
+			}
+		}
+	}
+
+	/**
+	 * Restore the claims that inner commits relied on, for guards that read only a lock's
+	 * main row.
+	 */
+	Mono<Void> rolledBack() {
+		Connection own = this.connection.get();
+		return inOrder(this.committedInside,
+				(lease) -> !this.rows.containsKey(lease.name()) ? Mono.empty()
+						: Mono
+							.usingWhen(Mono.from(own.beginTransaction()).thenReturn(own),
+									(begun) -> claimHere(lease, true), Connection::commitTransaction,
+									(begun, ex) -> begun.rollbackTransaction(), Connection::rollbackTransaction)
+							.onErrorResume((ex) -> notRestored(lease, ex)));
+	}
+
+	Mono<Void> savepointCreated() {
+		Set<String> locked = Set.copyOf(this.rows.keySet());
+		// The driver silently skips a savepoint in an aborted transaction
+		return (locked.isEmpty() ? Mono.just(true) : PostgresTransaction.isIntact(this.connection.get()))
+			.doOnNext((created) -> this.savepoints
+				.push(created ? locked : Objects.requireNonNullElse(this.savepoints.peek(), Set.of())))
+			.then();
+	}
+
+	/** Restore the claims that a rollback to a savepoint has undone. */
+	Mono<Void> rolledBackToSavepoint() {
+		return inOrder(this.rows.values(), (lease) -> precedesSavepoint(lease) ? Mono.empty()
+				: this.connection.run(() -> claimHere(lease, true)).onErrorResume((ex) -> notRestored(lease, ex)));
+	}
+
+	void savepointReleased() {
+		this.savepoints.poll();
+	}
+
+	/** A rollback must not hide the exception that has caused it. */
+	private Mono<Void> notRestored(LockLease lease, Throwable failure) {
+		this.rows.remove(lease.name());
+		if (!(failure instanceof StaleFencingTokenException) && !this.committedInside.isEmpty()) {
+			logger.warn(
+					"Lock %s could not be claimed again after a rollback".formatted(LockRequest.describe(lease.key())),
+					failure);
+		}
+		return Mono.empty();
+	}
+
+	/** All transactions claim in the same order, which prevents deadlocks. */
+	private static Mono<Void> inOrder(Collection<LockLease> leases, Function<LockLease, Mono<Void>> claim) {
+		return Flux.fromIterable(leases)
+			.sort(Comparator.comparing(LockLease::name).thenComparing(TransactionClaims::token))
+			.concatMap(claim)
+			.then();
+	}
+
+	private static FencingToken token(LockLease lease) {
+		return Objects.requireNonNull(lease.fencingToken());
+	}
+
+}

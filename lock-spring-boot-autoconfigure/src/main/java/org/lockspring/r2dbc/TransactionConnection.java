@@ -1,0 +1,61 @@
+package org.lockspring.r2dbc;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+import io.r2dbc.spi.Connection;
+import org.lockspring.LockUnavailableException;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs claims on the connection of a transaction, one at a time. A claim is never
+ * cancelled, and the transaction ends after it, so that none reaches a connection that is
+ * back in the pool.
+ */
+final class TransactionConnection {
+
+	private final Connection connection;
+
+	private final AtomicReference<CompletableFuture<Void>> last = new AtomicReference<>(CompletableFuture.allOf());
+
+	private volatile boolean ending;
+
+	TransactionConnection(Connection connection) {
+		this.connection = connection;
+	}
+
+	Connection get() {
+		return this.connection;
+	}
+
+	Mono<Void> run(Supplier<Mono<Void>> statements) {
+		Mono<Void> guarded = Mono.defer(() -> this.ending ? Mono.error(new LockUnavailableException(
+				"The transaction ended before the fencing token was claimed in it. Let it wait for the locked call",
+				null, true)) : statements.get());
+		return Mono.deferContextual((context) -> {
+			CompletableFuture<Void> done = new CompletableFuture<>();
+			// As a value, a failure is not logged if the subscriber has cancelled
+			return Mono
+				.fromFuture(Mono.fromFuture(this.last.getAndSet(done))
+					.then(guarded)
+					.materialize()
+					.doOnNext((signal) -> done.complete(null))
+					.contextWrite(context)
+					.toFuture(), true)
+				.<Void>dematerialize();
+		});
+	}
+
+	boolean isEnding() {
+		return this.ending;
+	}
+
+	/** Accept no further claim, and wait for those that are running. */
+	Mono<Void> end() {
+		this.ending = true;
+		return Mono.fromFuture(Objects.requireNonNull(this.last.get()), true);
+	}
+
+}
