@@ -1,0 +1,13 @@
+package org.lockspring.laws;
+
+import org.lockspring.testing.UsesServer;
+
+@UsesServer("h2")
+class H2ReactiveLawsTests extends ReactiveLawsContract {
+
+	@Override
+	Database database() {
+		return Database.H2;
+	}
+
+}

@@ -1,0 +1,15 @@
+package org.lockspring.laws;
+
+import org.junit.jupiter.api.Tag;
+import org.lockspring.testing.UsesServer;
+
+@Tag("slow")
+@UsesServer("postgresql")
+class PostgresReactiveLawsTests extends ReactiveLawsContract {
+
+	@Override
+	Database database() {
+		return Database.POSTGRESQL;
+	}
+
+}

@@ -1,0 +1,51 @@
+package org.lockspring.laws;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Locks inside and around reactive transactions. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ReactiveLawsContract {
+
+	private ReactivePrograms programs;
+
+	abstract Database database();
+
+	@BeforeAll
+	void start() {
+		this.programs = new ReactivePrograms(database());
+	}
+
+	@AfterAll
+	void stop() {
+		this.programs.close();
+	}
+
+	@Test
+	void generatedProgramsKeepTheLaws() {
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(250)).containsKeys("transparent", "returned");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "OUTER: [ ] RIVAL", "OUTER: [ WRITE ] RIVAL", "EFFICIENCY OUTER DISABLED: [ ] RIVAL",
+			"READ_ONLY: [ ] RIVAL", "OUTER CAUGHT: [ READ OVERTAKE WRITE ]", "OUTER ONE_CONNECTION: [ ]",
+			"SAVEPOINT NESTED: [ ] AGAIN", "REPEATABLE_READ NESTED: [ ] PARALLEL", "SENDER: [ AGAIN ]",
+			": [ WRITE OVERTAKE AGAIN ]", "EFFICIENCY REQUIRED JDBC ONE_CONNECTION: [ AGAIN WRITE ] OTHER_MODE",
+			"SENDER OUTER JDBC: [ ] AGAIN", "EFFICIENCY OUTER: [ ] OTHER_MODE",
+			"OUTER OLDER_R2DBC: [ WRITE_NEW ] ABORT", "OUTER OLDER_JDBC: [ WRITE_NEW ] THROW",
+			"SAVEPOINT CAUGHT OLDER_JDBC: [ WRITE_NEW THROW ] RESUME", "OUTER: [ WRITE_NEW ] REVOKE",
+			"OUTER REQUIRES_NEW CAUGHT: [ WRITE REVOKE ] READ", "REPEATABLE_READ: READ RIVAL [ WRITE_NEW ]",
+			"READ_ONLY_SNAPSHOT: READ RIVAL [ WRITE_NEW ]", "REPEATABLE_READ JDBC: READ [ WRITE ]",
+			"OUTER: [ READ BAD_SQL WRITE_NEW ]", "OUTER NESTED: [ READ BAD_SQL WRITE_NEW ]" })
+	void shrunkProgramKeepsTheLaws(String program) {
+		assertThat(this.programs.check(program))
+			.matches((verdict) -> !verdict.violated() && !verdict.label().startsWith("unprotected"));
+	}
+
+}
