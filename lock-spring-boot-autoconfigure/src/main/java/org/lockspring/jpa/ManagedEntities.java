@@ -18,6 +18,7 @@ import org.hibernate.Filter;
 import org.hibernate.Hibernate;
 import org.hibernate.StatelessSession;
 import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.persister.entity.EntityPersister;
@@ -60,6 +61,8 @@ record ManagedEntities(EventSource session, String lock, Set<String> reported) {
 					.getMultiple(persister.getMappedClass(),
 							entities.stream().map((loaded) -> loaded.entry().getId()).toList())
 					.iterator();
+				// Hibernate 7.2 omits this, and then fails to fetch the collections
+				((SharedSessionContractImplementor) reader).getPersistenceContextInternal().clear();
 				for (LoadedEntity loaded : entities) {
 					refreshes.add(
 							compare(loaded, collections.getOrDefault(loaded.entity(), List.of()), reader, rows.next()));
