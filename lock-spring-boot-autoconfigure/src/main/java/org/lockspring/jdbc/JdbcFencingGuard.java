@@ -14,6 +14,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.InnerCommits;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
@@ -48,11 +49,6 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * The default time for which the row of a lock remains after its last use.
 	 */
 	public static final Duration DEFAULT_RETENTION = Duration.ofDays(7);
-
-	/**
-	 * The suffix of the row for {@link #recordCommit}. No name of a lock ends with it.
-	 */
-	private static final String COMMITS = ":commit";
 
 	private final DataSource dataSource;
 
@@ -193,12 +189,13 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	@Override
 	public void recordCommit(String resource, FencingToken token) {
-		claimInTransaction(this.dataSource, resource + COMMITS, token, false);
+		// The main row has checked the origin of the token
+		this.senders.claimInTransaction(this.dataSource, InnerCommits.of(resource), token, false);
 	}
 
 	@Override
 	public void checkCommits(String resource, FencingToken token) {
-		if (this.table.obtain().hasNewer(resource + COMMITS, token)) {
+		if (this.table.obtain().hasNewer(InnerCommits.of(resource), token)) {
 			recordCommit(resource, token); // explains the refusal
 		}
 	}

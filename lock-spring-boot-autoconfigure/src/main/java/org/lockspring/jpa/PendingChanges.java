@@ -94,6 +94,8 @@ final class PendingChanges {
 				|| !(collection.isDirty() || (collection.wasInitialized() && !collection.equalsSnapshot(persister)))) {
 			return;
 		}
+		@SuppressWarnings("removal") // the mapping model has no Type, which the
+										// comparison needs
 		CollectionType type = persister.getCollectionType();
 		if (!collection.wasInitialized()) {
 			List<Object> queued = new ArrayList<>();

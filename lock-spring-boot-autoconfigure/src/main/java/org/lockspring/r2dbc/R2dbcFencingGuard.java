@@ -18,6 +18,7 @@ import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
+import org.lockspring.fencing.InnerCommits;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.StoredOwner;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -226,11 +227,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 	 * commit.
 	 */
 	Mono<Void> claimInner(Connection connection, String resource, FencingToken token) {
-		return this.senders.claim(connection, inner(resource), token);
-	}
-
-	private static String inner(String resource) {
-		return "#inner:" + StoredOwner.digest(resource);
+		return this.senders.claim(connection, InnerCommits.of(resource), token);
 	}
 
 	@Override
@@ -261,7 +258,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 			.bind(3, this.namespace)
 			.bind(4, StoredOwner.digest(token.owner()))
 			.bind(5, equals(this.senders))
-			.bind(6, inner(resource));
+			.bind(6, InnerCommits.of(resource));
 		return Flux.from(statement.execute())
 			.flatMap(Result::getRowsUpdated)
 			.reduce(0L, Long::sum)
@@ -269,7 +266,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 	}
 
 	private Mono<Void> refuse(Connection connection, String resource, FencingToken token) {
-		return Flux.from(connection.createStatement(FIND).bind(0, resource).bind(1, inner(resource)).execute())
+		return Flux
+			.from(connection.createStatement(FIND).bind(0, resource).bind(1, InnerCommits.of(resource)).execute())
 			.flatMap((result) -> result.map((row, metadata) -> {
 				FencingToken newest = new FencingToken(row.get("token", Long.class), row.get("owner", String.class));
 				String origin = row.get("namespace", String.class);
