@@ -13,10 +13,8 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
-import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.fencing.StaleFencingTokenException;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -85,21 +83,9 @@ record ReactiveHold(LockTemplate template, LockRequest request, ReactiveLeases o
 				(section) -> Flux.from(run(section, body))
 					.concatWith(leave(() -> section.leave(null)).then(Mono.empty()))
 					.onErrorResume((ex) -> resumed.then(leave(() -> section.leave(ex)))
-						.onErrorMap((refusal) -> explain(section, refusal))
+
 						.then(Mono.error(ex))),
 				(section) -> Mono.empty(), (section, failure) -> Mono.empty(), (section) -> leave(section::cancel));
-	}
-
-	/**
-	 * A refusal replaces the failure of the chain, but must not hide an earlier commit.
-	 */
-	private static Throwable explain(LockedSection section, Throwable refusal) {
-		return (refusal instanceof StaleFencingTokenException && section.lease() instanceof HeldLease held && held
-			.hasCommitted())
-					? new LockOutcomeUnknownException(refusal.getMessage()
-							+ ". An earlier transaction of the critical section has committed. Check the data before "
-							+ "you repeat the call, or do everything in one transaction", refusal)
-					: refusal;
 	}
 
 	/**

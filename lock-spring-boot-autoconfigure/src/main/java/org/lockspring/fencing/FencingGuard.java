@@ -99,6 +99,16 @@ public interface FencingGuard {
 	}
 
 	/**
+	 * Identify the transaction that a claim would join. It stays the same while a
+	 * transaction on another resource runs inside it.
+	 * @return an object that equals only those of the same transaction; by default, no
+	 * other
+	 */
+	default Object currentTransaction() {
+		return new Object();
+	}
+
+	/**
 	 * Remember a token in the current transaction, which commits under the claim of
 	 * another, open transaction. That one may still roll back, and undo its claim. Must
 	 * not wait for it.

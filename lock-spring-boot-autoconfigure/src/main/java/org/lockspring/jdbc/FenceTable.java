@@ -1,7 +1,6 @@
 package org.lockspring.jdbc;
 
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -126,9 +125,8 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 	 * MySQL and MariaDB let a transaction write to newer rows than those that it reads.
 	 */
 	private void requireNewSnapshot(String resource, FencingToken token) {
-		int isolation = Objects.requireNonNull(
-				this.jdbc.getJdbcTemplate().execute((ConnectionCallback<Integer>) Connection::getTransactionIsolation));
-		if (isolation < Connection.TRANSACTION_REPEATABLE_READ) {
+		if (!Objects.requireNonNull(
+				this.jdbc.getJdbcTemplate().execute((ConnectionCallback<Boolean>) MySqlSnapshot::mayExist))) {
 			return;
 		}
 		Map<String, ?> row = row(resource, token);

@@ -188,6 +188,12 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	}
 
 	@Override
+	public Object currentTransaction() {
+		return Objects.requireNonNullElseGet(TransactionSynchronizationManager.getResource(this.dataSource),
+				Object::new);
+	}
+
+	@Override
 	public void recordCommit(String resource, FencingToken token) {
 		// The main row has checked the origin of the token
 		this.senders.claimInTransaction(this.dataSource, InnerCommits.of(resource), token, false);

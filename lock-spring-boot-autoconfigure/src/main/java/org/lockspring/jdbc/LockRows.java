@@ -2,7 +2,6 @@ package org.lockspring.jdbc;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.time.Duration;
@@ -160,8 +159,7 @@ final class LockRows {
 	private long lockInMySql(MapSqlParameterSource row, Duration wait, boolean hasRead) {
 		String prefix = this.mariaDb ? "SET STATEMENT innodb_lock_wait_timeout=" + seconds(wait) + " FOR " : "";
 		NamedParameterJdbcTemplate waiting = this.mariaDb ? this.jdbc : within(wait);
-		if (hasRead && execute(this.jdbc.getJdbcTemplate(),
-				Connection::getTransactionIsolation) >= Connection.TRANSACTION_REPEATABLE_READ) {
+		if (hasRead && execute(this.jdbc.getJdbcTemplate(), MySqlSnapshot::mayExist)) {
 			// This database lets a transaction change newer rows than those that it reads
 			List<Long> snapshot = this.jdbc.queryForList(FIND, row, Long.class);
 			if (!snapshot.equals(waiting.queryForList(prefix + FIND + " FOR UPDATE", row, Long.class))) {

@@ -56,6 +56,8 @@ final class Claim {
 	/** A transaction of another thread that commits under this claim has a permit. */
 	private final Semaphore commits = new Semaphore(ALL_COMMITS);
 
+	private final Object transaction;
+
 	private final Basis basis;
 
 	/** Asks the store whether the lease still holds the lock. */
@@ -91,6 +93,7 @@ final class Claim {
 	private @Nullable Claim reliedOn;
 
 	Claim(Key key, ConcurrentMap<Key, Claim> openClaims, Basis basis, BooleanSupplier confirmed) {
+		this.transaction = key.guard().currentTransaction();
 		this.basis = basis;
 		this.confirmed = confirmed;
 		this.key = key;
@@ -189,6 +192,9 @@ final class Claim {
 		}
 		else if (!other.isOfThisThread()) {
 			this.reliedOn = other;
+		}
+		if (other != null && other.transaction.equals(this.transaction)) {
+			return; // only another resource commits now
 		}
 		if (other != null && other.basis != Basis.CLAIMED && !other.recorded) {
 			this.key.guard().recordCommit(this.key.resource(), this.key.token());

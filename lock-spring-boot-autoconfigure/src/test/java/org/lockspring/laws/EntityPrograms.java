@@ -14,7 +14,6 @@ import org.lockspring.LockMode;
 import org.lockspring.carts.Mapping;
 import org.lockspring.laws.EntityRun.Variant;
 import org.springframework.dao.OptimisticLockingFailureException;
-import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
  * Programs that use JPA entities before, under and after a lock. Without a rival, the
@@ -228,10 +227,6 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 	}
 
 	private static Verdict differs(Program<Step> program, String law, EntityRun locked, EntityRun reference) {
-		if (program.has(Backend.TRANSACTION) && program.under().contains(Step.ROLLBACK_ONLY)
-				&& locked.failure instanceof UnexpectedRollbackException) {
-			return Verdict.holds("limit: transaction lock reports rollback-only");
-		}
 		if (changesReadOnly(program) && (locked.failure == null) == (reference.failure == null)
 				&& locked.rows.equals(reference.rows)) {
 			return Verdict.holds("limit: read-only entity changed in memory");

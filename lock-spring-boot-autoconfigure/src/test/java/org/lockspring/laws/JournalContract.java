@@ -93,6 +93,9 @@ abstract class JournalContract {
 			OUTER: [ WRITE_NEW REVOKE ] | outcome unknown
 			WITH: [ WRITE LOSE RIVAL WRITE_NEW ] | outcome unknown
 			ONCE REQUIRED: [ ROLLBACK_ONLY ] | transparent
+			OUTER REQUIRES_NEW: [ WRITE ] WRITE | transparent
+			TRANSACTION OUTER REQUIRES_NEW: [ WRITE ] WRITE | transparent
+			ALL_GUARDS ONCE SERIALIZABLE: [ WRITE_SECOND WRITE_NEW ] | transparent
 			""")
 	void aShrunkProgramKeepsTheLaws(String program, String verdict) {
 		assertThat(this.programs.check(program)).isEqualTo(Verdict.holds(verdict));

@@ -29,6 +29,9 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		if (strict.violated() && isOnlyFresher()) {
 			return Verdict.holds("limit: fresher than without the lock");
 		}
+		if (strict.violated() && startsSnapshotEarly()) {
+			return Verdict.holds("limit: the claim starts the snapshot");
+		}
 		if (strict.violated() && readsUnmanagedSnapshot()) {
 			return Verdict.holds("limit: snapshot outside a transaction");
 		}
@@ -67,6 +70,17 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 				&& (this.database == Database.MARIADB || this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE))
 				&& this.program.before().contains(Step.READ)
 				&& this.locked.lockedReads.stream().anyMatch((read) -> !read.startsWith(this.locked.earlierRivals));
+	}
+
+	/**
+	 * The outer transaction misses an inner commit. It must fail rather than overwrite
+	 * it.
+	 */
+	private boolean startsSnapshotEarly() {
+		return this.database != Database.MARIADB && this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE)
+				&& this.program.has(Outer.OUTER) && this.program.has(Own.REQUIRES_NEW, Own.NOT_SUPPORTED)
+				&& this.locked.missedOwnWrite
+				&& (isConflict(this.locked.failure) || written().equals(this.reference.journals)) && isSerial(false);
 	}
 
 	private static boolean isConflict(RuntimeException failure) {
