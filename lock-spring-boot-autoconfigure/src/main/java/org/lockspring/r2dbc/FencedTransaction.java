@@ -111,10 +111,11 @@ final class FencedTransaction {
 
 	/** Release the connection and then the locks. */
 	Mono<Void> cleanUp(Mono<Void> cleanup) {
-		return Flux.concatDelayError(cleanup, this.end.release())
-			.then()
-			.doOnTerminate(() -> all(this.chain).remove(this))
-			.doFinally((signal) -> this.removed.complete(null));
+		return Flux.concatDelayError(cleanup, this.end.release()).then().doFinally((signal) -> {
+			// Only now has Spring resumed the outer transaction
+			all(this.chain).remove(this);
+			this.removed.complete(null);
+		});
 	}
 
 	/** End a transaction that Spring will never end. */

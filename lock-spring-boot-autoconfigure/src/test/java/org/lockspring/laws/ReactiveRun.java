@@ -31,14 +31,18 @@ import org.lockspring.laws.ReactivePrograms.Step;
 import org.lockspring.testing.LongTtl;
 import org.springframework.dao.DataAccessException;
 import org.springframework.r2dbc.core.DatabaseClient;
+import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.reactive.TransactionSynchronization;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import reactor.core.Disposable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** One execution of a program of {@link ReactivePrograms}, with or without its lock. */
@@ -69,6 +73,8 @@ final class ReactiveRun {
 	private final AtomicInteger writes = new AtomicInteger();
 
 	private final CompletableFuture<String> outcome = new CompletableFuture<>();
+
+	private final Sinks.Empty<Void> disposed = Sinks.empty();
 
 	/** What the critical section has read last; null before its first read. */
 	private Long value;
@@ -118,6 +124,7 @@ final class ReactiveRun {
 					() -> this.outcome.complete(this.caught ? "caught" : "returned"));
 		String ended = this.outcome.orTimeout(1, TimeUnit.MINUTES).join();
 		running.dispose();
+		this.disposed.emitEmpty(Sinks.EmitFailureHandler.FAIL_FAST);
 		this.application.awaitIdle();
 		resume();
 		Stream.of(this.older, this.sender).filter(Objects::nonNull).forEach(LockLease::close);
@@ -206,7 +213,8 @@ final class ReactiveRun {
 			// signaled the error
 			case BAD_SQL -> this.client.sql("SELECT missing FROM counter").then().retry(1).onErrorComplete();
 			case THROW -> Mono.<Void>error(new ArithmeticException());
-			case CANCEL -> blocking(() -> this.outcome.complete("cancelled")).then(Mono.<Void>never());
+			case CANCEL ->
+				delayRollback().then(blocking(() -> this.outcome.complete("cancelled"))).then(Mono.<Void>never());
 			case RIVAL -> compete(this::rival);
 			case OVERTAKE -> compete(this::overtake);
 			// The library cancels the critical section
@@ -217,6 +225,26 @@ final class ReactiveRun {
 				.then(blocking(this::resume))
 				.then(Mono.<Void>error(new ArithmeticException()));
 		}).then();
+	}
+
+	/**
+	 * Let a cancellation reach all transactions before one ends. Spring never rolls back
+	 * an outer transaction that is cancelled while it completes an inner one, a
+	 * documented limit.
+	 */
+	private Mono<Void> delayRollback() {
+		TransactionSynchronization delay = new TransactionSynchronization() {
+
+			@Override
+			public Mono<Void> beforeCompletion() {
+				return ReactiveRun.this.disposed.asMono();
+			}
+
+		};
+		return TransactionSynchronizationManager.forCurrentTransaction()
+			.doOnNext((current) -> current.registerSynchronization(delay))
+			.onErrorComplete(NoTransactionException.class)
+			.then();
 	}
 
 	private Mono<Long> read() {
