@@ -34,7 +34,8 @@ record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> dec
 
 	/** Return the guard if it is needed and can work. Connects to the databases. */
 	Stream<FencingGuard> unlessDeclared() {
-		if (this.declared.stream().anyMatch(this.guard::guardsSameDatabaseAs)) {
+		// A routing data source may have no database for this thread
+		if (!this.guard.supportsProbe() || this.declared.stream().anyMatch(this.guard::guardsSameDatabaseAs)) {
 			return Stream.empty();
 		}
 		if (this.sendersOnly) {

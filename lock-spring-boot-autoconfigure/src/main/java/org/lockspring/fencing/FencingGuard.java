@@ -109,6 +109,16 @@ public interface FencingGuard {
 	}
 
 	/**
+	 * Claim as {@link #claim}, right after a rollback whose connection the thread still
+	 * has.
+	 * @param resource the name of the resource
+	 * @param token the token of the caller's lease
+	 */
+	default void claimAfterRollback(String resource, FencingToken token) {
+		claim(resource, token);
+	}
+
+	/**
 	 * Remember a token in the current transaction, which commits under the claim of
 	 * another, open transaction. That one may still roll back, and undo its claim. Must
 	 * not wait for it.

@@ -61,17 +61,17 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		TransactionAttribute declared = (source != null) ? source.getTransactionAttribute(call.method(), call.type())
 				: null;
 		// All callbacks share one method, but an inner one is another call
-		return new EarlyTransaction(call, declared, call.equals(UNDECLARED) ? null : begunFor(call.method()),
-				afterCompletion);
+		return new EarlyTransaction(call, declared,
+				call.equals(UNDECLARED) ? null : begunFor(call.method(), call.type()), afterCompletion);
 	}
 
 	/**
 	 * Return the innermost transaction scope if the library has opened it for a method.
 	 */
-	static @Nullable EarlyTransaction begunFor(Method method) {
+	static @Nullable EarlyTransaction begunFor(Method method, Class<?> type) {
 		TransactionInfo current = currentTransactionInfo();
 		return (current != null && current.getTransactionAttribute() instanceof EarlyTransaction early
-				&& early.isFor(method)) ? early : null;
+				&& early.isFor(method, type)) ? early : null;
 	}
 
 	/**
@@ -97,7 +97,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 
 	private <T extends @Nullable Object> T lockAndRun(Call call, List<CallerContext.Scope> scopes,
 			Supplier<List<FencingToken>> locks, Section<T> section) throws Throwable {
-		EarlyTransaction transaction = Objects.requireNonNull(begunFor(call.method()));
+		EarlyTransaction transaction = Objects.requireNonNull(begunFor(call.method(), call.type()));
 		TransactionStatus status = currentTransactionStatus();
 		try {
 			List<FencingToken> tokens = locks.get();

@@ -53,8 +53,9 @@ final class EarlyTransaction extends DelegatingTransactionAttribute {
 		this.afterCompletion = afterCompletion;
 	}
 
-	boolean isFor(Method method) {
-		return AopUtils.getMostSpecificMethod(method, this.call.type())
+	boolean isFor(Method method, Class<?> type) {
+		// Another bean may have a method with the same name and parameters
+		return this.call.type().isAssignableFrom(type) && AopUtils.getMostSpecificMethod(method, this.call.type())
 			.equals(AopUtils.getMostSpecificMethod(this.call.method(), this.call.type()));
 	}
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -133,10 +134,11 @@ record FenceTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect, String n
 		List<Map<String, Object>> snapshot = this.jdbc.queryForList(SELECT, row);
 		insertUnlessPresent(row);
 		List<Map<String, Object>> newest = this.jdbc.queryForList(SELECT_NEWEST, row);
-		boolean inserted = snapshot.isEmpty() && newest.stream()
+		// Other transactions of the same lease update the row too
+		boolean own = Stream.concat(snapshot.stream(), newest.stream())
 			.allMatch((found) -> Objects.equals(found.get("token"), row.get("token"))
 					&& Objects.equals(found.get("owner"), row.get("owner")));
-		if (!inserted && !newest.equals(snapshot)) {
+		if (!own && !newest.equals(snapshot)) {
 			throw new CannotAcquireLockException(("The transaction has read data before it claimed '%s', and another "
 					+ "holder has changed data since. Acquire the lock before the transaction begins, or run the "
 					+ "transaction again with the isolation level READ_COMMITTED")

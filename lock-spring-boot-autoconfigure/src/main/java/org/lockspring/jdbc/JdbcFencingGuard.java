@@ -194,6 +194,25 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	}
 
 	@Override
+	public void claimAfterRollback(String resource, FencingToken token) {
+		if (!OpenTransaction.hasCompleted(this.dataSource) || withConnection(Connection::getAutoCommit)) {
+			claim(resource, token);
+			return;
+		}
+		// Callers that wait for the lock may have all other connections
+		withConnection((connection) -> {
+			try {
+				claimInTransaction(this.dataSource, resource, token, false);
+				connection.commit();
+				return true;
+			}
+			finally {
+				connection.rollback();
+			}
+		});
+	}
+
+	@Override
 	public void recordCommit(String resource, FencingToken token) {
 		// The main row has checked the origin of the token
 		this.senders.claimInTransaction(this.dataSource, InnerCommits.of(resource), token, false);

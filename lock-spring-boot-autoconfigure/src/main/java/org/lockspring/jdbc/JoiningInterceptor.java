@@ -27,7 +27,8 @@ final class JoiningInterceptor extends TransactionInterceptor {
 
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-		EarlyTransaction early = DeclaredTransactions.begunFor(invocation.getMethod());
+		EarlyTransaction early = DeclaredTransactions.begunFor(invocation.getMethod(),
+				Objects.requireNonNull(invocation.getThis()).getClass());
 		if (early == null) {
 			return this.delegate.invoke(invocation);
 		}

@@ -74,6 +74,11 @@ final class Claim {
 	/** The claim for which this transaction records its commit. */
 	private @Nullable Claim recordsFor;
 
+	/** Two transactions with snapshots would conflict on the row of the record. */
+	private final Semaphore recording = new Semaphore(1);
+
+	private volatile @Nullable Thread recorder;
+
 	/** Repetitions that wait for the connection, which must not be returned before. */
 	private final Queue<CompletableFuture<Void>> repetitions = new ConcurrentLinkedQueue<>();
 
@@ -196,9 +201,9 @@ final class Claim {
 		if (other != null && other.transaction.equals(this.transaction)) {
 			return; // only another resource commits now
 		}
-		if (other != null && other.basis != Basis.CLAIMED && !other.recorded) {
-			this.key.guard().recordCommit(this.key.resource(), this.key.token());
+		if (other != null && other.beginRecord()) {
 			this.recordsFor = other;
+			this.key.guard().recordCommit(this.key.resource(), this.key.token());
 		}
 		else if (this.basis != Basis.NOTHING_READ) {
 			this.key.guard().checkCommits(this.key.resource(), this.key.token());
@@ -248,6 +253,20 @@ final class Claim {
 		}
 	}
 
+	/** Return whether the calling transaction is the one that records its commit. */
+	private boolean beginRecord() {
+		if (this.basis == Basis.CLAIMED || this.recorder == Thread.currentThread()) {
+			return false;
+		}
+		this.recording.acquireUninterruptibly();
+		if (this.recorded) {
+			this.recording.release();
+			return false;
+		}
+		this.recorder = Thread.currentThread();
+		return true;
+	}
+
 	private static boolean isBusy(CompletableFuture<Void> repeated) {
 		return repeated.handle((done, failure) -> false).completeOnTimeout(true, BUSY, TimeUnit.MILLISECONDS).join();
 	}
@@ -271,14 +290,17 @@ final class Claim {
 	 */
 	void restore(boolean continues) {
 		if (this.made && this.refusal == null && (this.recorded || continues)) {
-			this.key.guard().claim(this.key.resource(), this.key.token());
+			this.key.guard().claimAfterRollback(this.key.resource(), this.key.token());
 		}
 	}
 
 	/** Called when the transaction has ended. */
 	void end(boolean committed) {
-		if (committed && this.recordsFor != null) {
-			this.recordsFor.recorded = true;
+		if (this.recordsFor != null) {
+			this.recordsFor.recorded = committed;
+			this.recordsFor.recorder = null;
+			this.recordsFor.recording.release();
+			this.recordsFor = null;
 		}
 		this.openClaims.remove(this.key, this);
 		if (this.reliedOn != null) {

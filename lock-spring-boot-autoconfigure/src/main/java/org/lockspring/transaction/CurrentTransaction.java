@@ -25,6 +25,8 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 
 	private boolean completing;
 
+	private boolean lockedInCallback;
+
 	private CurrentTransaction(TransactionStatus status) {
 		this.status = status;
 	}
@@ -66,9 +68,26 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 	}
 
 	/** Return whether a transaction commits, or runs its callbacks. */
-	static boolean isCompleting() {
+	private static boolean isCompleting() {
 		CurrentTransaction current = get();
 		return current != null && current.completing;
+	}
+
+	/**
+	 * Note that a lease begins, and return whether that is in a callback of the
+	 * transaction.
+	 */
+	static boolean lockInCallback() {
+		CurrentTransaction current = get();
+		if (current != null && current.completing) {
+			current.lockedInCallback = true;
+		}
+		return isLockedInCallback();
+	}
+
+	static boolean isLockedInCallback() {
+		CurrentTransaction current = get();
+		return current != null && current.lockedInCallback;
 	}
 
 	/** Return the status, unless the manager has no listeners. */

@@ -8,6 +8,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockException;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -129,15 +130,19 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 			throw new LockLostException("Lock %s was lost or closed before the transaction committed; it is rolled back"
 				.formatted(LockRequest.describe(this.lease.key())));
 		}
-		// JPA rolls back in its commit. PostgreSQL may refuse all statements until then
-		if (CurrentTransaction.status().filter(TransactionStatus::isRollbackOnly).isPresent()) {
-			return;
-		}
 		try {
 			this.claims.forEach(Claim::repeat);
 		}
 		catch (StaleFencingTokenException | TransactionException ex) {
 			throw refuse(ex);
+		}
+		catch (RuntimeException ex) {
+			// JPA rolls back in its commit. PostgreSQL may refuse all statements until
+			// then
+			if (ex instanceof LockException
+					|| CurrentTransaction.status().filter(TransactionStatus::isRollbackOnly).isEmpty()) {
+				throw ex;
+			}
 		}
 	}
 

@@ -133,7 +133,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (lease.mode() != LockMode.CORRECTNESS) {
 			return;
 		}
-		commitTrailingWrites(lease, CurrentLock.leases().stream());
+		if (CurrentTransaction.lockInCallback()) {
+			commitTrailingWrites(lease, CurrentLock.leases().stream());
+		}
 		try {
 			if (this.claimOnAcquire) {
 				claimAhead(lease);
@@ -164,7 +166,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (lease.mode() != LockMode.CORRECTNESS) {
 			return;
 		}
-		commitTrailingWrites(lease, CurrentLock.leases().stream());
+		if (CurrentTransaction.lockInCallback()) {
+			commitTrailingWrites(lease, CurrentLock.leases().stream());
+		}
 		if (!canWrite()) {
 			return;
 		}
@@ -185,7 +189,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 
 	@Override
 	public void leaving(LockLease lease) {
-		if (lease instanceof ManagedLease managed && lease.mode() == LockMode.CORRECTNESS) {
+		// A callback that only unlocks must not need a second connection
+		if (lease instanceof ManagedLease managed && lease.mode() == LockMode.CORRECTNESS
+				&& CurrentTransaction.isLockedInCallback()) {
 			commitTrailingWrites(managed, Stream.concat(Stream.of(lease), CurrentLock.leases().stream()));
 		}
 	}
@@ -196,9 +202,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 * @param writers the leases under which it has written
 	 */
 	private void commitTrailingWrites(ManagedLease lease, Stream<LockLease> writers) {
-		if (!CurrentTransaction.isCompleting()) {
-			return;
-		}
+
 		List<ManagedLease> leases = withTokens(writers).toList();
 		guards(lease).forEach((guard) -> {
 			SortedMap<String, FencingToken> tokens = new TreeMap<>();
