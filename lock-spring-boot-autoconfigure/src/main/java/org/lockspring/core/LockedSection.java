@@ -129,7 +129,7 @@ final class LockedSection {
 	static LockOutcomeUnknownException outcomeUnknown(LockLostException lost) {
 		return new LockOutcomeUnknownException(lost.getMessage()
 				+ ". The critical section has ended, and nothing was rolled back. Fenced transactions that it has "
-				+ "committed are valid, but another holder may have overlapped with anything else that it did. "
+				+ "committed are valid, but the lock may not have protected anything else that it did. "
 				+ "Check the data before you repeat the call", lost);
 	}
 

@@ -381,6 +381,7 @@ class DeferredResultTests {
 		run(this.runner, (context) -> {
 			LockLease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("manual").withMode(mode));
 			assertThat(isLocked("manual")).isTrue();
+			assertThat(lease.fencingToken() != null).isEqualTo(mode == LockMode.CORRECTNESS);
 			Thread closing = new Thread(lease::close);
 			closing.start();
 			closing.join();

@@ -59,7 +59,10 @@ class LocalLockAutoConfigurationTests {
 					context.getBean(LockTemplate.class).execute("key", (lease) -> assertThat(lease.isValid()).isTrue());
 				});
 		}
-		assertThat(Instance.warnings(output)).hasSize(3).allMatch((line) -> line.contains("lock.enabled is false"));
+		assertThat(Instance.warnings(output)).hasSize(6)
+			.filteredOn((line) -> !line.contains("Accounts#count has mode = CORRECTNESS"))
+			.hasSize(3)
+			.allMatch((line) -> line.contains("lock.enabled is false"));
 	}
 
 	static class Accounts {

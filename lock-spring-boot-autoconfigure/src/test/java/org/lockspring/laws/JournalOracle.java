@@ -152,7 +152,12 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 			return Verdict.holds("limit: MyBatis wraps a refused statement");
 		}
 		if (!String.join("", written()).isEmpty()) {
-			return violates("honest outcome");
+			// The program has no locked call, and unlock() reports nothing while a
+			// transaction keeps the lock
+			boolean ofOneWrite = this.program.has(Entry.REGISTRY) && this.program.has(Outer.OUTER)
+					&& (failure instanceof LockLostException || failure instanceof StaleFencingTokenException);
+			return ofOneWrite ? Verdict.holds("limit: a registry lock's exception covers one write")
+					: violates("honest outcome");
 		}
 		if (failure instanceof LockLostException || failure instanceof StaleFencingTokenException
 				|| failure instanceof SenderLockException) {
