@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure;
 
+import org.lockspring.CurrentLock;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.springframework.boot.WebApplicationType;
@@ -43,6 +44,7 @@ final class StarterAloneProgram {
 
 		@DistributedLock(key = "job", mode = LockMode.CORRECTNESS)
 		void correctly() {
+			System.out.println("Token " + CurrentLock.fencingToken());
 		}
 
 	}

@@ -20,6 +20,7 @@ import org.lockspring.laws.Journal.Step;
 import org.mybatis.spring.MyBatisSystemException;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.transaction.TransactionSystemException;
 
 /** Compares a run of a {@link Journal} program with one that has no lock and no rival. */
 record JournalOracle(Database database, Program<Step> program, JournalRun reference, JournalRun locked) {
@@ -77,13 +78,23 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 	 * it.
 	 */
 	private boolean startsSnapshotEarly() {
+		if (this.database == Database.POSTGRESQL && this.program.has(Level.SERIALIZABLE)
+				&& this.program.has(Step.WRITE_NEW, Own.REQUIRES_NEW, Own.NOT_SUPPORTED)
+				&& (isConflict(this.locked.failure) || isConflict(this.reference.failure))) {
+			// Table scans make the two transactions conflict even on different rows
+			return isSerial(false);
+		}
 		return this.database != Database.MARIADB && this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE)
 				&& this.program.has(Outer.OUTER) && this.program.has(Own.REQUIRES_NEW, Own.NOT_SUPPORTED)
 				&& this.locked.missedOwnWrite
 				&& (isConflict(this.locked.failure) || written().equals(this.reference.journals)) && isSerial(false);
 	}
 
-	private static boolean isConflict(RuntimeException failure) {
+	private static boolean isConflict(Throwable failure) {
+		if (failure instanceof TransactionSystemException rollback && rollback.getApplicationException() != null) {
+			return isConflict(rollback.getApplicationException()); // H2 has dropped the
+																	// savepoint
+		}
 		return failure instanceof ConcurrencyFailureException
 				|| (failure != null && NestedExceptionUtils.getMostSpecificCause(failure) instanceof SQLException cause
 						&& "40001".equals(cause.getSQLState()));

@@ -35,6 +35,11 @@ record JournalRival(Database database, JournalInstance instance, boolean allGuar
 			jdbc.execute("DELETE FROM journal");
 			jdbc.execute("INSERT INTO journal VALUES (1, ''), (2, '')");
 		});
+		if (this.database == Database.POSTGRESQL) {
+			// Otherwise, the table scans and their conflicts would begin whenever
+			// autovacuum runs
+			databases().get(0).execute("ANALYZE journal");
+		}
 	}
 
 	private List<JdbcTemplate> databases() {
