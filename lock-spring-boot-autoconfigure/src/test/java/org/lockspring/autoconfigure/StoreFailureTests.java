@@ -77,7 +77,8 @@ class StoreFailureTests {
 	/** Return what was logged after the first warnings. */
 	private static List<String> warnings(CapturedOutput output, int after) {
 		List<String> all = Instance.warnings(output);
-		return all.subList(after, all.size());
+		// These critical sections write nothing, so they do not use their tokens
+		return all.stream().skip(after).filter((line) -> !line.contains("did not read its fencing token")).toList();
 	}
 
 	private boolean isLocked() {
