@@ -95,10 +95,6 @@ public interface ManagedLease extends TrackedLease {
 		lose(reason);
 	}
 
-	@Override
-	default void committed(boolean fenced) {
-	}
-
 	/**
 	 * Note that a guard has accepted everything that the critical section has written.
 	 * @deprecated in favor of {@link #committed committed(true)}
