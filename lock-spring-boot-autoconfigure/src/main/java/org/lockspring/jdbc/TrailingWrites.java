@@ -12,7 +12,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * What the callbacks of a completed transaction write on its connection. These writes
+ * The writes by callbacks of a completed transaction, on its connection. These writes
  * keep their row locks and their snapshot until Spring returns the connection, which
  * commits them only if it restores auto-commit. A lock does the same when it begins and
  * when it ends.

@@ -8,7 +8,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * What a claim needs to know about an open PostgreSQL transaction. H2 needs none of it.
+ * Inspects an open PostgreSQL transaction for a claim. H2 needs none of this.
  */
 final class PostgresTransaction {
 

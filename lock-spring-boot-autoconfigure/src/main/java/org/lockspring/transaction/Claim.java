@@ -314,7 +314,7 @@ final class Claim {
 
 	}
 
-	/** What has happened under the lease before a claim. */
+	/** The state of the lease before a claim. */
 	enum Basis {
 
 		/** The token has been claimed and committed. */
