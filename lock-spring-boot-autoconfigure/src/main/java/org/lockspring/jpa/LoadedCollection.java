@@ -102,25 +102,57 @@ final class LoadedCollection {
 		return differ(this.known, this.stored, true);
 	}
 
+	/** Return whether a flush would write this side of the association. */
+	boolean isOwned() {
+		return !this.persister.isInverse();
+	}
+
 	/**
-	 * Return whether a refresh keeps what the caller has changed. The inverse side of an
-	 * association is also stale after the caller has set only the owning side, which is
-	 * no conflict. Then the session already has the new elements.
+	 * Return whether the caller's additions and removals also apply to the stored
+	 * elements.
 	 */
 	boolean isRefreshable() {
 		if (this.replaced || this.collection instanceof PersistentIdentifierBag) {
 			return false;
 		}
-		return !isChanged()
-				|| (this.persister.isInverse() && this.keyType == null && without(this.stored, this.known).stream()
-					.allMatch((element) -> this.values.managed(this.type, element.value()) != null));
+		if (!isChanged()) {
+			return true;
+		}
+		boolean bothRemoved = !without(removed(), this.stored).isEmpty();
+		List<Element> inserted = without(this.stored, this.known);
+		Type keys = this.keyType;
+		if (keys == null) {
+			// A changed value looks like a removal and an addition. An entity that the
+			// session has may be one whose owning side the caller has set
+			return !bothRemoved || ((added().isEmpty() || !this.type.isMutable()) && inserted.stream()
+				.allMatch((element) -> this.values.managed(this.type, element.value()) != null));
+		}
+		if (this.collection instanceof Map) {
+			return !bothRemoved && added().stream()
+				.noneMatch((own) -> inserted.stream()
+					.anyMatch((other) -> this.values.isSame(keys, own.key(), other.key())));
+		}
+		// Positions may have shifted, so only appending still means the same
+		return isOwned() && removed().isEmpty();
+	}
+
+	private List<Element> added() {
+		return without(this.current, this.known);
+	}
+
+	private List<Element> removed() {
+		return without(this.known, this.current);
 	}
 
 	/** Change the contents only, because the caller may refer to the collection. */
 	void refresh(ReplacedValues replacedValues) {
-		List<Element> added = without(without(this.current, this.known), this.stored);
-		List<Element> removed = without(this.known, this.current);
-		Pool unused = new Pool(this.current, true);
+		// Equal values may repeat, but the same entity is the same addition
+		List<Element> added = this.type.isEntityType() ? without(added(), without(this.stored, this.known)) : added();
+		List<Element> removed = removed();
+		Pool unchanged = new Pool(this.known, false);
+		Pool unused = new Pool(this.current.stream()
+			.filter((element) -> this.type.isEntityType() || unchanged.take(element) != null)
+			.toList(), true);
 		List<Element> fresh = this.stored.stream()
 			.map((row) -> Objects.requireNonNullElseGet(unused.take(row), () -> adopt(row)))
 			.toList();

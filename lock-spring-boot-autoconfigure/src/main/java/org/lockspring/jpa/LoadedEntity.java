@@ -89,11 +89,10 @@ final class LoadedEntity {
 		}
 		evictFromCache();
 		staleCollections.forEach(LoadedCollection::evictFromCache);
-		boolean changed = isChanged() || collections.stream().anyMatch(LoadedCollection::isChanged);
-		boolean newerRow = IntStream.of(stale)
-			.anyMatch(
-					(i) -> this.persister.isVersioned() ? i == this.persister.getVersionPropertyIndex() : isWritten(i));
-		if ((changed && newerRow) || IntStream.of(stale).anyMatch(this::isChanged)
+		boolean changed = isChanged();
+		boolean newerRow = IntStream.of(stale).anyMatch(this::revealsNewerRow);
+		if ((newerRow && (changed || collections.stream().anyMatch(this::changesOwner)))
+				|| IntStream.of(stale).anyMatch((i) -> isChanged(i) && !mayOverwrite(i))
 				|| !staleCollections.stream().allMatch(LoadedCollection::isRefreshable)) {
 			throw refusal(lock, "it has changed in the database since. A refresh could lose the caller's changes");
 		}
@@ -110,6 +109,36 @@ final class LoadedEntity {
 				this.values.session().getFactory().getEventEngine().getCallbackRegistry().postLoad(this.entity);
 			}
 		};
+	}
+
+	/**
+	 * Return whether a stale attribute conflicts with any pending change to the entity.
+	 */
+	private boolean revealsNewerRow(int attribute) {
+		return this.persister.isVersioned() ? attribute == this.persister.getVersionPropertyIndex()
+				: isWritten(attribute) && !hasWrittenRow();
+	}
+
+	private boolean changesOwner(LoadedCollection collection) {
+		return collection.isChanged() && (collection.isOwned() || !this.persister.isVersioned());
+	}
+
+	/**
+	 * A mutable value may also have parts that the caller has not changed, and that are
+	 * stale.
+	 */
+	private boolean mayOverwrite(int attribute) {
+		return isWritten(attribute) && (!this.types[attribute].isMutable() || hasWrittenRow());
+	}
+
+	/**
+	 * Return whether the open transaction has written, and thereby locked, the whole row.
+	 * Any difference is then its own doing: a trigger, a default, padding or a bulk
+	 * statement.
+	 */
+	private boolean hasWrittenRow() {
+		return this.entry.getLockMode() == LockMode.WRITE && this.values.session().isTransactionInProgress()
+				&& !this.persister.isDynamicUpdate() && !this.persister.hasMultipleTables();
 	}
 
 	/**
@@ -186,9 +215,11 @@ final class LoadedEntity {
 	private void refresh(int attribute, @Nullable Object stored, ReplacedValues replaced) {
 		Type type = this.types[attribute];
 		Object value = this.values.adopt(type, stored, this.entity);
-		this.persister.setValue(this.entity, attribute, value);
+		if (!isChanged(attribute)) {
+			this.persister.setValue(this.entity, attribute, value);
+			replaced.watch(type, this.current[attribute]);
+		}
 		this.known[attribute] = type.deepCopy(value, this.values.session().getFactory());
-		replaced.watch(type, this.current[attribute]);
 	}
 
 	private void refreshVersion() {

@@ -60,6 +60,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -476,7 +477,9 @@ class OpenInViewTests {
 			account.bookings.add(new Booking());
 			hasRead.await(30, TimeUnit.SECONDS);
 			this.locks.execute(LockRequest.of("account:" + id).withMode(LockMode.CORRECTNESS), (lease) -> {
-				assertThat(account.bookings).hasSize(1);
+				if (account.bookings.size() > 1) {
+					throw new ResponseStatusException(HttpStatus.CONFLICT);
+				}
 				return this.accounts.save(account);
 			});
 		}

@@ -142,6 +142,17 @@ public enum Mapping {
 		link(removed, this.otherSide, owner, false);
 	}
 
+	/** Return SQL that adds a numbered element to this collection, or else an item. */
+	public String insertion() {
+		return switch (this) {
+			case EAGER_ONE_TO_MANY -> "INSERT INTO visit (id, amount, cart_id) VALUES (%d, 1, 1)";
+			case ELEMENT_SET -> "INSERT INTO cart_tags (cart_id, tags) VALUES (1, 'n%d')";
+			case ELEMENT_MAP -> "INSERT INTO cart_prices (cart_id, prices_key, cents) VALUES (1, 'n%d', 1)";
+			case EMBEDDED_BAG -> "INSERT INTO buyer_notes (buyer_id, notes) VALUES (1, 'n%d')";
+			default -> "INSERT INTO item (id, amount, cart_id) VALUES (%d, 1, 1)";
+		};
+	}
+
 	/** Store an item without adding it to the items of its cart. */
 	public static void addOneSided(EntityManager entities, int number) {
 		Item item = (Item) create(Item.class, number);

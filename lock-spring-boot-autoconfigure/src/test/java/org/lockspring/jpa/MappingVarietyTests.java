@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import jakarta.persistence.Column;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.EmbeddedId;
@@ -136,6 +137,15 @@ class MappingVarietyTests {
 		OffsetDateTime created = OffsetDateTime.parse("2026-01-01T00:00:00.123456789+02:00");
 
 		BigDecimal price = new BigDecimal("1.5");
+
+		@Column(columnDefinition = "CHAR(5)")
+		String padded = "ab";
+
+		@Column(precision = 5, scale = 1)
+		BigDecimal rounded = new BigDecimal("1.26");
+
+		@Column(insertable = false, columnDefinition = "INT DEFAULT 7")
+		Integer defaulted;
 
 		Pair release = new Pair(3, 4);
 

@@ -20,6 +20,7 @@ import org.lockspring.carts.Carts.Label;
 import org.lockspring.carts.Mapping;
 import org.lockspring.laws.EntityPrograms.Backend;
 import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.test.util.ReflectionTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -46,38 +47,50 @@ abstract class EntityLawsContract {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			: CHANGE [ ] | transparent
-			: ADD [ ] | transparent
-			: REMOVE [ ] | transparent
-			: [ REMOVE LOCK ] | transparent
-			: [ ] CHANGE_OWNER LOCK | transparent
-			: [ ] | transparent
-			OUTER CORRECTNESS JDBC: [ ] | transparent
-			CORRECTNESS TRANSACTION: [ ] | transparent
-			: ADD READ [ ] | transparent
-			INVERSE_ONE_TO_ONE: REMOVE FLUSH ADD [ ] | transparent
-			: KEEP [ ADD_TO_KEPT ] | transparent
-			: CHANGE FLUSH CHANGE [ ] | transparent
-			: FIND_ITEM BULK_DELETE [ ] | transparent
-			INHERITED: CHANGE RIVAL_DELETE [ ] | serial
-			INVERSE_ONE_TO_ONE: RIVAL_DELETE ADD [ ] | serial
-			OUTER: ADD RIVAL_CHANGE [ KEEP ] LOCK | serial
-			: FIND_ITEM RIVAL_DELETE [ FIND_ITEM ] | serial
-			: KEEP RIVAL_ADD [ ADD_TO_KEPT ] | serial
-			: ADD RIVAL_ADD [ READ ] | serial
-			MANY_TO_ONE: FIND_ITEM RIVAL_DELETE [ ADD ] | serial
-			VERSIONED: KEEP RIVAL_CHANGE [ READ CHANGE_KEPT ] | serial
-			READ_ONLY: READ RIVAL_CHANGE [ READ ] | serial
-			: READ ADD RIVAL_ADD [ READ ] | refused
-			EAGER_ONE_TO_MANY: ADD RIVAL_ADD [ READ ] | refused
-			INVERSE_MANY_TO_MANY: READ ADD RIVAL_ADD [ READ ] | refused
-			EMBEDDED_BAG: ADD RIVAL_ADD [ ] | refused
-			EMBEDDED: KEEP RIVAL_CHANGE [ CHANGE_KEPT ] | refused at flush
-			ELEMENT_MAP: KEEP RIVAL_CHANGE [ CHANGE_KEPT ] | refused at flush
-			: KEEP RIVAL_REMOVE [ CHANGE_KEPT ] | refused at flush
-			: FIND BULK_UPDATE [ FIND ] | limit: own write, serial
-			: READ ADD_ONE_SIDED ADD [ READ ] | limit: own write, serial
-			: FIND BULK_UPDATE CHANGE_OWNER [ ] | limit: own write, refused
+			: CHANGE [ ]                                               | transparent
+			: ADD [ ]                                                  | transparent
+			: REMOVE [ ]                                               | transparent
+			: [ REMOVE LOCK ]                                          | transparent
+			: [ ] CHANGE_OWNER LOCK                                    | transparent
+			: [ ]                                                      | transparent
+			OUTER CORRECTNESS JDBC: [ ]                                | transparent
+			CORRECTNESS TRANSACTION: [ ]                               | transparent
+			: ADD READ [ ]                                             | transparent
+			INVERSE_ONE_TO_ONE: REMOVE FLUSH ADD [ ]                   | transparent
+			: KEEP [ ADD_TO_KEPT ]                                     | transparent
+			: CHANGE FLUSH CHANGE [ ]                                  | transparent
+			: FIND_ITEM BULK_DELETE [ ]                                | transparent
+			EMBEDDED_BAG: FIND BULK_UPDATE CHANGE_OWNER [ ]            | transparent
+			OUTER: CHANGE_OWNER BULK_UPDATE CHANGE_OWNER [ ]           | transparent
+			INHERITED: CHANGE RIVAL_DELETE [ ]                         | serial
+			INVERSE_ONE_TO_ONE: RIVAL_DELETE ADD [ ]                   | serial
+			OUTER: ADD RIVAL_CHANGE [ KEEP ] LOCK                      | serial
+			: FIND_ITEM RIVAL_DELETE [ FIND_ITEM ]                     | serial
+			: KEEP RIVAL_ADD [ ADD_TO_KEPT ]                           | serial
+			: ADD RIVAL_ADD [ READ ]                                   | serial
+			MANY_TO_ONE: FIND_ITEM RIVAL_DELETE [ ADD ]                | serial
+			VERSIONED: KEEP RIVAL_CHANGE [ READ CHANGE_KEPT ]          | serial
+			READ_ONLY: READ RIVAL_CHANGE [ READ ]                      | serial
+			: READ ADD RIVAL_ADD [ READ ]                              | serial
+			EAGER_ONE_TO_MANY: ADD RIVAL_ADD [ READ ]                  | serial
+			INVERSE_MANY_TO_MANY: READ ADD RIVAL_ADD [ READ ]          | serial
+			ELEMENT_LIST: ADD RIVAL_ADD [ READ ]                       | serial
+			ELEMENT_MAP: KEEP CHANGE RIVAL_ADD [ CHANGE_KEPT READ ]    | serial
+			MANY_TO_MANY: REMOVE RIVAL_ADD [ READ ]                    | serial
+			EMBEDDED_BAG: ADD RIVAL_ADD [ ]                            | refused
+			ELEMENT_MAP: CHANGE RIVAL_CHANGE [ ]                       | refused
+			ELEMENT_LIST: REMOVE RIVAL_ADD [ ]                         | refused
+			: REMOVE ADD RIVAL_REMOVE RIVAL_ADD [ ]                    | refused
+			: CHANGE_OWNER FLUSH CHANGE_OWNER RIVAL_CHANGE_OWNER [ ]   | refused
+			EMBEDDED: KEEP RIVAL_CHANGE [ CHANGE_KEPT ]                | refused at flush
+			ELEMENT_MAP: KEEP RIVAL_CHANGE [ CHANGE_KEPT ]             | refused at flush
+			: KEEP RIVAL_REMOVE [ CHANGE_KEPT ]                        | refused at flush
+			: FIND BULK_UPDATE [ FIND ]                                | limit: own write, serial
+			: READ ADD_ONE_SIDED ADD [ READ ]                          | limit: own write, serial
+			: FIND BULK_UPDATE CHANGE_OWNER [ ]                        | limit: own write, refused
+			EMBEDDED_BAG: CHANGE BULK_UPDATE ADD [ READ ]              | limit: own write, serial
+			ELEMENT_SET: READ SQL_INSERT ADD [ READ ]                  | limit: own write, serial
+			CONVERTED NONE: KEEP RIVAL_ADD [ CHANGE_KEPT READ ] THROW  | limit: replaced value, never flushed
 			""")
 	void programHasItsVerdict(String program, String verdict) {
 		assertThat(this.programs.check(program)).isEqualTo(Verdict.holds(verdict));
@@ -195,6 +208,39 @@ abstract class EntityLawsContract {
 			application.session().remove(application.session().find(Item.class, 3L));
 			application.methods().efficiencyRequired(() -> assertThat(cart.items).hasSize(2));
 			assertThat(application.jdbc().queryForList("SELECT id FROM item")).hasSize(2);
+		});
+	}
+
+	@Test
+	void equalAdditionsToABagBothCount() {
+		inRequest((application, cart) -> {
+			Buyer buyer = (Buyer) Hibernate.unproxy(application.session().find(Buyer.class, 1L));
+			buyer.profile.notes.add("n3");
+			application.jdbc().update("INSERT INTO buyer_notes (buyer_id, notes) VALUES (1, 'n3')");
+			application.methods()
+				.efficiencyRequired(
+						() -> assertThat(buyer.profile.notes).containsExactlyInAnyOrder("n1", "n2", "n3", "n3"));
+		});
+	}
+
+	@Test
+	void twoAdditionsOfOneMapKeyAreRefused() {
+		inRequest((application, cart) -> {
+			Mapping.ELEMENT_MAP.add(cart, Mapping.ELEMENT_MAP.value(cart), 3);
+			application.jdbc().update("INSERT INTO cart_prices (cart_id, prices_key, cents) VALUES (1, 'n3', 9)");
+			assertThatExceptionOfType(OptimisticLockingFailureException.class)
+				.isThrownBy(application.methods()::unrelated);
+		});
+	}
+
+	@Test
+	void returnToTheValueFromBeforeABulkUpdateIsStored() {
+		inRequest((application, cart) -> {
+			Buyer buyer = (Buyer) Hibernate.unproxy(application.session().find(Buyer.class, 1L));
+			application.jdbc().update("UPDATE buyer SET amount = 100");
+			ReflectionTestUtils.setField(buyer, "amount", 2);
+			application.methods().efficiencyRequired(() -> ReflectionTestUtils.setField(buyer, "amount", 1));
+			assertThat(application.jdbc().queryForObject("SELECT amount FROM buyer", Integer.class)).isOne();
 		});
 	}
 

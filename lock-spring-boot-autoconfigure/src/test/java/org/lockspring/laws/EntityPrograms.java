@@ -52,8 +52,8 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 	enum Step {
 
 		FIND, FIND_ITEM, READ, READ_ALL, KEEP, CHANGE, CHANGE_OWNER, CHANGE_KEPT, ADD, ADD_TO_KEPT, REMOVE, FLUSH,
-		QUERY, BULK_UPDATE, BULK_DELETE, ADD_ONE_SIDED, LOCK, THROW, ROLLBACK_ONLY, RIVAL_CHANGE, RIVAL_CHANGE_OWNER,
-		RIVAL_ADD, RIVAL_REMOVE, RIVAL_DELETE;
+		QUERY, BULK_UPDATE, BULK_DELETE, ADD_ONE_SIDED, SQL_INSERT, LOCK, THROW, ROLLBACK_ONLY, RIVAL_CHANGE,
+		RIVAL_CHANGE_OWNER, RIVAL_ADD, RIVAL_REMOVE, RIVAL_DELETE;
 
 		boolean isRival() {
 			return name().startsWith("RIVAL");
@@ -68,7 +68,7 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 		}
 
 		boolean bypassesContext() {
-			return this == BULK_UPDATE || this == BULK_DELETE || this == ADD_ONE_SIDED;
+			return this == BULK_UPDATE || this == BULK_DELETE || this == ADD_ONE_SIDED || this == SQL_INSERT;
 		}
 
 	}
@@ -199,8 +199,9 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 		boolean failsWithoutChange = locked.failure instanceof OptimisticLockingFailureException
 				&& !program.has(Stream.of(Step.values()).filter(Step::changes).toArray(Step[]::new));
 		if (isStaleByItself(program) && !failsWithoutChange) {
-			return hasSerialOrder(program) ? checkSerial(program, locked, "limit: own write, ", "law 1")
-					: Verdict.holds("limit: own write, no oracle");
+			return hasSerialOrder(program) ? checkSerial(program, locked, "limit: own write, ", "law 1") : Verdict
+				.holds("limit: own write, "
+						+ ((locked.failure instanceof OptimisticLockingFailureException) ? "refused" : "no oracle"));
 		}
 		if (locked.results.equals(unlocked.results) && !changesReadOnly(program)) {
 			return Verdict.violates("law 1, trace", difference(locked.traces, unlocked.traces));
@@ -222,8 +223,15 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 			}
 		}
 		EntityRun serial = run(program, Variant.SERIAL);
-		return locked.results.equals(serial.results) ? Verdict.holds(prefix + "serial")
-				: differs(program, law, locked, serial);
+		if (locked.results.equals(serial.results)) {
+			return Verdict.holds(prefix + "serial");
+		}
+		// Only a flush refuses the change. Until then, the entity does not show it
+		if (locked.changedReplacedValue && program.has(Step.THROW, Step.ROLLBACK_ONLY)
+				&& locked.rows.equals(serial.rows)) {
+			return Verdict.holds("limit: replaced value, never flushed");
+		}
+		return differs(program, law, locked, serial);
 	}
 
 	private static Verdict differs(Program<Step> program, String law, EntityRun locked, EntityRun reference) {

@@ -50,6 +50,9 @@ final class EntityRun {
 
 	boolean entered;
 
+	/** Whether the caller has changed a value that its entity no longer has. */
+	boolean changedReplacedValue;
+
 	RuntimeException failure;
 
 	private final EntityApplication application;
@@ -223,6 +226,10 @@ final class EntityRun {
 				Mapping.addOneSided(session, number);
 				session.flush();
 			}
+			case SQL_INSERT -> {
+				session.flush();
+				this.application.jdbc().update(this.mapping.insertion().formatted(number));
+			}
 			case FIND_ITEM -> see(session.find(Item.class, 2L));
 			case READ_ALL -> Stream.of(Mapping.values()).forEach((each) -> read(session, each));
 			case CHANGE_KEPT, ADD_TO_KEPT -> useKept(session, step, number);
@@ -267,6 +274,9 @@ final class EntityRun {
 		Object value = this.kept.value();
 		if (step == Step.CHANGE_KEPT) {
 			change(this.kept.element(), number);
+			if (this.kept.element() instanceof Counted changed && !(changed instanceof Row)) {
+				this.changedReplacedValue |= !changed.equals(this.mapping.first(session, this.kept.owner()));
+			}
 		}
 		else if (value instanceof Collection || value instanceof Map) {
 			see(this.mapping.print(value));
