@@ -193,6 +193,15 @@ public final class R2dbcFencingGuard implements FencingGuard, AopInfrastructureB
 					null, true)));
 	}
 
+	/**
+	 * Return whether a transaction sees the claim of a token, without locking its row.
+	 */
+	Mono<Boolean> isClaimed(Connection transaction, String resource, FencingToken token) {
+		return text(transaction.createStatement("SELECT owner FROM lock_fence WHERE resource = $1 AND token = $2")
+			.bind(0, resource)
+			.bind(1, token.value())).map((owner) -> !owner.isEmpty() && StoredOwner.matches(owner, token.owner()));
+	}
+
 	private static Mono<String> text(Statement query) {
 		return Flux.defer(query::execute)
 			.flatMap((result) -> result.map((row, metadata) -> String.valueOf(row.get(0))))

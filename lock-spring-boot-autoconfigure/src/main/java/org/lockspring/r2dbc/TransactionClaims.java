@@ -43,8 +43,11 @@ final class TransactionClaims {
 
 	private final @Nullable TransactionClaims outer;
 
-	/** The leases that must be valid at the commit. */
-	private final Set<LockLease> leases = ConcurrentHashMap.newKeySet();
+	/**
+	 * The leases that must be valid at the commit, each with its number of earlier
+	 * commits.
+	 */
+	private final Map<LockLease, Long> leases = new ConcurrentHashMap<>();
 
 	/** The leases that claim on another connection. */
 	private final Set<LockLease> beside = ConcurrentHashMap.newKeySet();
@@ -68,9 +71,9 @@ final class TransactionClaims {
 
 	/** Claim the tokens of the leases under which the transaction begins. */
 	Mono<Void> begin(List<LockLease> held) {
-		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this.leases::add);
-		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty()
-				: this.connection.run(() -> inOrder(this.leases, (lease) -> reported(lease, claim(lease, false))));
+		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this::add);
+		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty() : this.connection
+			.run(() -> inOrder(this.leases.keySet(), (lease) -> reported(lease, claim(lease, false))));
 	}
 
 	/** Return whether this transaction or an outer one has locked the row for a token. */
@@ -90,21 +93,46 @@ final class TransactionClaims {
 		Mono<Void> ahead = claimOnAcquire ? this.guard.of(lease).claimAndCommit(lease.name(), token(lease))
 				: Mono.empty();
 		return this.connection.run(() -> {
-			if (this.leases.contains(lease)) {
+			if (this.leases.containsKey(lease)) {
 				return Mono.empty();
 			}
 			Mono<Void> claim = claim(lease, true);
 			if ((this.readOnly || claimedByJdbc) && !owner(lease).rows.containsKey(lease.name())) {
-				Mono<Void> withoutSnapshot = this.readOnly ? ahead : claim;
+				Mono<Void> withoutSnapshot = this.readOnly ? ahead : unlessCommitted(lease, claim);
 				claim = PostgresTransaction.hasSnapshot(this.connection.get())
 					.flatMap((snapshot) -> (snapshot && claimOnAcquire) ? this.guard.of(lease)
 						.claimBeside(this.connection.get(), lease.name(), token(lease))
 						.doOnSuccess((done) -> this.beside.add(lease)) : withoutSnapshot);
 			}
 			// The critical section may still begin a transaction of its own
-			return claim.onErrorResume(PostgresTransaction::isAborted, (ex) -> ahead)
-				.doOnSuccess((done) -> this.leases.add(lease));
+			return claim.onErrorResume(PostgresTransaction::isAborted, (ex) -> ahead).doOnSuccess((done) -> add(lease));
 		});
+	}
+
+	/**
+	 * Leave the claim to the commit if a JDBC guard has already shut out older holders.
+	 * Its transactions under the lock would wait for the row. A sender may repeat its
+	 * request, which must wait.
+	 */
+	private Mono<Void> unlessCommitted(LockLease lease, Mono<Void> claim) {
+		return (lease instanceof ManagedLease managed && managed.isSent()) ? claim
+				: this.guard.isClaimed(this.connection.get(), lease.name(), token(lease))
+					.flatMap((claimed) -> claimed ? Mono.empty() : claim);
+	}
+
+	private void add(LockLease lease) {
+		this.leases.putIfAbsent(lease, commits(lease));
+	}
+
+	/** Return whether any resource has accepted a write since the leases entered. */
+	private boolean hasCommitted() {
+		return !this.committedInside.isEmpty() || this.leases.entrySet()
+			.stream()
+			.anyMatch((entered) -> commits(entered.getKey()) > entered.getValue());
+	}
+
+	private static long commits(LockLease lease) {
+		return (lease instanceof ManagedLease managed) ? managed.commits() : 0;
 	}
 
 	private TransactionClaims owner(LockLease lease) {
@@ -139,15 +167,16 @@ final class TransactionClaims {
 
 	/** Check right before the commit that the transaction may commit. */
 	Mono<Void> check() {
-		return this.readOnly ? Mono.empty() : inOrder(this.leases, (lease) -> reported(lease, check(lease)))
+		return this.readOnly ? Mono.empty() : inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease)))
 			// The commit will fail, as it does without a lock
 			.onErrorComplete(PostgresTransaction::isAborted)
 			.onErrorMap(
 					(ex) -> (ex instanceof LockLostException || ex instanceof StaleFencingTokenException)
-							&& !this.committedInside.isEmpty(),
-					(ex) -> new LockOutcomeUnknownException(ex.getMessage()
-							+ ". An inner transaction has committed under the lock. Check the data before you "
-							+ "repeat the call, or do everything in one transaction", ex));
+							&& hasCommitted(),
+					(ex) -> new LockOutcomeUnknownException(
+							ex.getMessage() + ". Another write has committed under the lock. Check the data before you "
+									+ "repeat the call, or do everything in one transaction",
+							ex));
 	}
 
 	private Mono<Void> check(LockLease lease) {
@@ -171,7 +200,7 @@ final class TransactionClaims {
 	private Mono<Void> reported(LockLease lease, Mono<Void> claim) {
 		return claim.doOnError(StaleFencingTokenException.class, (refusal) -> {
 			// After a commit, the caller must not hear that nothing was committed
-			if (lease instanceof ManagedLease managed && (managed.isSent() || this.committedInside.isEmpty())) {
+			if (lease instanceof ManagedLease managed && (managed.isSent() || !hasCommitted())) {
 				managed.refuse(refusal);
 			}
 		});
@@ -183,9 +212,9 @@ final class TransactionClaims {
 			return;
 		}
 		for (TransactionClaims each = this.outer; each != null; each = each.outer) {
-			each.committedInside.addAll(this.leases);
+			each.committedInside.addAll(this.leases.keySet());
 		}
-		for (LockLease lease : this.leases) {
+		for (LockLease lease : this.leases.keySet()) {
 			if (lease instanceof ManagedLease managed) {
 				managed.committed(false);
 			}

@@ -2,7 +2,7 @@ package org.lockspring.laws;
 
 import org.lockspring.testing.UsesServer;
 
-@UsesServer("h2")
+@UsesServer({ "h2", "redis" })
 class H2ReactiveLawsTests extends ReactiveLawsContract {
 
 	@Override

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.UsesServer;
 
 @Tag("slow")
-@UsesServer("postgresql")
+@UsesServer({ "postgresql", "redis" })
 class PostgresReactiveLawsTests extends ReactiveLawsContract {
 
 	@Override

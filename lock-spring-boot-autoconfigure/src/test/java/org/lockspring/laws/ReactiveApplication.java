@@ -2,6 +2,8 @@ package org.lockspring.laws;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.ConnectionFactory;
@@ -18,7 +20,9 @@ import org.lockspring.laws.ReactivePrograms.Backend;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.RedisServer;
 import org.lockspring.transaction.TransactionFence;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -61,11 +65,16 @@ final class ReactiveApplication implements AutoCloseable {
 	ReactiveApplication(ReactiveDatabase database, Backend backend, int connections) {
 		this.database = database;
 		this.pool = database.pool(connections, false);
-		String name = (backend == Backend.JDBC) ? "jdbc" : "memory";
+		String name = (backend == Backend.DISABLED) ? "memory" : backend.name().toLowerCase(Locale.ROOT);
+		List<Class<?>> configurations = switch (backend) {
+			case JDBC -> ReceiverPrograms.JDBC;
+			case REDIS -> List.of(DataRedisAutoConfiguration.class);
+			default -> List.of();
+		};
 		this.context = database.start((beans) -> {
 			beans.registerBean(ConnectionFactory.class, () -> this.pool);
 			beans.register(Sections.class, SuspendingSections.class);
-		}, (backend == Backend.JDBC) ? ReceiverPrograms.JDBC : List.of(), "lock.correctness.backend=" + name,
+		}, configurations, "spring.data.redis.port=" + RedisServer.shared().port(), "lock.correctness.backend=" + name,
 				"lock.efficiency.backend=" + name, "lock.enabled=" + (backend != Backend.DISABLED));
 		LockBackends backends = this.context.getBean(LockBackends.class);
 		this.store = backends.correctness();
@@ -88,8 +97,8 @@ final class ReactiveApplication implements AutoCloseable {
 
 	/** Drop a lock from the store, without telling its holder. */
 	void expire(String key) {
-		this.store.findAll(new StoredNames("laws").of(key), 1)
-			.forEach((lock) -> this.store.delete(lock).toCompletableFuture().join());
+		Optional.ofNullable(this.store.find(new StoredNames("laws").of(key)))
+			.ifPresent((lock) -> this.store.delete(lock).toCompletableFuture().join());
 	}
 
 	/** Run statements in a fenced transaction of another instance. */

@@ -48,6 +48,9 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 			under.addAll(List.of(Step.RIVAL, Step.OVERTAKE, Step.RESUME));
 			after.addAll(List.of(Step.RIVAL, Step.OVERTAKE, Step.RESUME, Step.REVOKE, Step.ABORT));
 		}
+		if (settings.contains(Backend.JDBC)) {
+			under.addAll(List.of(Step.WRITE_BLOCKING, Step.WRITE_BLOCKING));
+		}
 		if (random.nextInt(8) == 0) {
 			before.add(Step.BAD_SQL);
 			under.add(Step.BAD_SQL);
@@ -67,6 +70,12 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 		boolean claimsBeside = readOnly || program.has(Step.BAD_SQL)
 				|| (program.has(Backend.JDBC) && program.get(Outer.class).hasSnapshot());
 		boolean losesLease = program.has(Step.OVERTAKE, Step.REVOKE) || !program.has(Older.NO_OLDER);
+		// A JDBC transaction would wait for the rows or the claim of a reactive one
+		if (program.has(Step.WRITE_BLOCKING) && (!program.has(Backend.JDBC)
+				|| program.has(Step.WRITE, Entrance.SENDER, Own.REQUIRES_NEW) || program.under().contains(Step.AGAIN)
+				|| (program.has(Outer.NO_OUTER) && !program.has(Own.NO_OWN)))) {
+			return false;
+		}
 		return !(program.has(Pool.ONE_CONNECTION) && (claimsBeside || program.has(Own.REQUIRES_NEW, Step.WRITE_NEW)))
 				&& !(readOnly && program.has(Step.WRITE) && !program.has(Own.REQUIRES_NEW))
 				&& !(readOnly && program.has(Step.PARALLEL))
@@ -120,7 +129,8 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 			return Verdict.holds("unprotected: JDBC holder during the rollback");
 		}
 		if (program.get(Outer.class).hasSnapshot() && program.before().contains(Step.RIVAL)
-				&& program.has(Step.WRITE_NEW) && program.has(Mode.EFFICIENCY, Backend.DISABLED, Backend.JDBC)) {
+				&& program.has(Step.WRITE_NEW, Step.WRITE_BLOCKING)
+				&& program.has(Mode.EFFICIENCY, Backend.DISABLED, Backend.JDBC)) {
 			return Verdict.holds("unprotected: old snapshot written by another transaction");
 		}
 		return Verdict.violates("serial order", result.toString());
@@ -181,7 +191,7 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 	/** With {@code JDBC}, a second guard uses the same table. */
 	enum Backend {
 
-		MEMORY, JDBC, DISABLED
+		MEMORY, JDBC, REDIS, DISABLED
 
 	}
 
@@ -210,6 +220,9 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 
 		/** Write with {@code REQUIRES_NEW}. */
 		WRITE_NEW,
+
+		/** Write in a JDBC transaction on the same database. */
+		WRITE_BLOCKING,
 
 		/** Acquire the same lock, read and write. */
 		AGAIN,

@@ -1,5 +1,7 @@
 package org.lockspring.laws;
 
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -8,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
+import javax.sql.DataSource;
+
 import io.r2dbc.spi.R2dbcException;
+import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.LockException;
 import org.lockspring.LockLease;
@@ -29,7 +34,11 @@ import org.lockspring.laws.ReactivePrograms.Outer;
 import org.lockspring.laws.ReactivePrograms.Own;
 import org.lockspring.laws.ReactivePrograms.Step;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.transaction.TransactionFence;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionDefinition;
@@ -38,6 +47,7 @@ import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.Disposable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
@@ -199,11 +209,14 @@ final class ReactiveRun {
 			case READ -> remember();
 			case WRITE -> writeRemembered(Own.REQUIRED);
 			case WRITE_NEW -> writeRemembered(Own.REQUIRES_NEW);
+			case WRITE_BLOCKING ->
+				((this.value != null) ? Mono.<Void>empty() : remember()).then(ReactiveLockTemplate.currentLeases())
+					.flatMap((leases) -> blocking(() -> writeBlocking(leases)));
 			case AGAIN -> under ? lock(this.request, update(1)) : nextCall(enter(update(1)));
 			case PARALLEL -> nextCall(Flux.just(2, 4)
 				.flatMapDelayError((bit) -> lock(this.request.withWaitTime(LongTtl.VALUE), update(bit)),
 						this.locks ? 2 : 1, 1)
-				.onErrorMap((ex) -> Exceptions.unwrapMultiple(ex).get(0))
+				.onErrorMap(ReactiveRun::firstFailure)
 				.then());
 			case OTHER_MODE -> nextCall(lock(
 					this.request
@@ -247,6 +260,17 @@ final class ReactiveRun {
 			.then();
 	}
 
+	/**
+	 * The branch that finds the transaction aborted can report that before the one that
+	 * has aborted it.
+	 */
+	private static Throwable firstFailure(Throwable failures) {
+		return Collections.min(Exceptions.unwrapMultipleExcludingTracebacks(failures),
+				Comparator
+					.comparing((ex) -> NestedExceptionUtils.getMostSpecificCause(ex) instanceof R2dbcException cause
+							&& "25P02".equals(cause.getSqlState())));
+	}
+
 	private Mono<Long> read() {
 		return this.client.sql("SELECT amount FROM counter WHERE id = :id")
 			.bind("id", this.key)
@@ -261,6 +285,21 @@ final class ReactiveRun {
 	private Mono<Void> writeRemembered(Own propagation) {
 		Mono<Void> write = transaction(propagation, Mono.defer(() -> write(this.value, 1)));
 		return (this.value != null) ? write : remember().then(write);
+	}
+
+	private void writeBlocking(List<LockLease> leases) {
+		this.writes.incrementAndGet();
+		JdbcTemplate jdbc = new JdbcTemplate(bean(DataSource.class));
+		JdbcTransactionManager manager = new JdbcTransactionManager(jdbc.getDataSource());
+		bean(TransactionFence.class).register(manager);
+		List<CurrentLock.Scope> scopes = leases.stream().map(CurrentLock::bind).toList();
+		try {
+			new TransactionTemplate(manager)
+				.executeWithoutResult((status) -> statements(this.value, 1).forEach(jdbc::execute));
+		}
+		finally {
+			scopes.forEach(CurrentLock.Scope::close);
+		}
 	}
 
 	private Mono<Void> update(long bit) {
