@@ -97,7 +97,8 @@ final class LockInterceptor implements MethodInterceptor {
 		}
 		if (!method.senderLocks().isEmpty()) {
 			return this.senders.get()
-				.executeAll(method.senderKeys(target, invocation.getArguments()), (lease) -> lock(method, invocation));
+				.executeAll(method.senderKeys(target, invocation.getArguments()),
+						(lease) -> checked(method.watchToken(lease), lock(method, invocation)));
 		}
 		// An ordinary call gets one frame less in each stack trace
 		return (method.leadership() != null) ? lock(method, invocation)
@@ -125,11 +126,17 @@ final class LockInterceptor implements MethodInterceptor {
 	private @Nullable Object lead(LockedMethod method, PlannedLock leadership, MethodInvocation invocation)
 			throws Throwable {
 		LeaderElection election = election(leadership.request().key());
-		LockCallback<@Nullable Object, Throwable> callback = (lease) -> run(method, invocation,
-				locks(method, invocation));
+		LockCallback<@Nullable Object, Throwable> callback = (lease) -> checked(method.watchToken(lease),
+				run(method, invocation, locks(method, invocation)));
 		boolean interrupt = Objects.requireNonNull(leadership.leader()).interrupt();
 		Optional<Object> result = interrupt ? election.executeInterruptibly(callback) : election.execute(callback);
 		return result.orElseGet(method::skipped);
+	}
+
+	/** Takes the result instead of a callback, which would add frames to stack traces. */
+	private static @Nullable Object checked(Runnable check, @Nullable Object result) {
+		check.run();
+		return result;
 	}
 
 	private LeaderElection election(String name) {

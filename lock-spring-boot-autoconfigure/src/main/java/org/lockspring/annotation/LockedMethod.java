@@ -20,7 +20,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.core.ManagedLease;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapter;
@@ -267,6 +269,12 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		return IntStream.range(0, this.method.getParameterCount())
 			.mapToObj((i) -> ResolvableType.forMethodParameter(this.method, i, this.type))
 			.toList();
+	}
+
+	/** Return the check that a call has used the token of its leader or sender. */
+	Runnable watchToken(LockLease lease) {
+		return (lease instanceof ManagedLease managed) ? managed.watchToken(toString()) : () -> {
+		};
 	}
 
 	boolean hasTokens() {

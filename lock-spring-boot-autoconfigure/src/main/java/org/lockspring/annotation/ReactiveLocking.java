@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
@@ -47,7 +48,10 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 				() -> proceed(adapter, coroutine, invocation));
 		Flux<Object> locked = method.senderLocks().isEmpty() ? Flux.defer(lock)
 				: Flux.defer(() -> this.senders.getObject()
-					.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()), lock));
+					.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()), () -> {
+						Runnable check = method.watchToken(CurrentLock.lease());
+						return lock.get().doOnComplete(check);
+					}));
 		return adapter.fromPublisher(adapter.isMultiValue() ? locked : locked.singleOrEmpty());
 	}
 

@@ -72,7 +72,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	private volatile boolean handedOut;
 
-	private volatile boolean tokenUsed;
+	private final AtomicLong tokenUses = new AtomicLong();
 
 	/** Whether a resource has refused the fencing token. */
 	private volatile boolean stale;
@@ -213,13 +213,18 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	@Override
 	public @Nullable FencingToken fencingToken() {
-		this.tokenUsed = true;
+		this.tokenUses.incrementAndGet();
 		return comparedToken();
 	}
 
 	@Override
 	public @Nullable FencingToken comparedToken() {
 		return entry().fencingToken();
+	}
+
+	@Override
+	public Runnable watchToken(String caller) {
+		return this.lines.unusedTokens().watch(this.request.withCaller(caller), this.tokenUses::get);
 	}
 
 	LockEntry entry() {
@@ -565,7 +570,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	}
 
 	private void reportToken() {
-		if (!this.tokenUsed) {
+		if (this.tokenUses.get() == 0) {
 			this.observer.accept(LeaseEvent.TOKEN_UNUSED);
 			this.lines.unusedTokens().report(this.request);
 		}

@@ -35,6 +35,17 @@ public interface ManagedLease extends TrackedLease {
 	}
 
 	/**
+	 * Begin to watch a method that runs under this lease without having acquired it.
+	 * @param caller the name of the method
+	 * @return to run when the method has succeeded. Warns, once for each caller, if no
+	 * thread has used the fencing token meanwhile
+	 */
+	default Runnable watchToken(String caller) {
+		return () -> {
+		};
+	}
+
+	/**
 	 * Return who claims the fencing token. Transactions of one claimant share a claim,
 	 * and can run at the same time. Those of different claimants wait for each other,
 	 * even if their tokens are equal.

@@ -96,7 +96,7 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 * @see ReactiveLeaseAccessor
 	 */
 	public boolean reachBlockingCode() {
-		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of());
+		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(), new UnusedTokens());
 		return Boolean.TRUE.equals(Mono.fromSupplier(() -> CurrentLock.leases().contains(probe))
 			.contextWrite((context) -> add(context, List.of(probe)))
 			.block());

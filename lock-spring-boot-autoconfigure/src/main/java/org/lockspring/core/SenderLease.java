@@ -34,7 +34,13 @@ final class SenderLease implements ManagedLease {
 
 	private final List<? extends LeaseParticipant> participants;
 
-	SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants) {
+	private final UnusedTokens unusedTokens;
+
+	private final AtomicLong tokenUses = new AtomicLong();
+
+	SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants,
+			UnusedTokens unusedTokens) {
+		this.unusedTokens = unusedTokens;
 		this.participants = participants;
 		this.request = LockRequest.of(key).withMode(LockMode.CORRECTNESS);
 		this.name = name;
@@ -83,7 +89,13 @@ final class SenderLease implements ManagedLease {
 
 	@Override
 	public FencingToken fencingToken() {
+		this.tokenUses.incrementAndGet();
 		return this.token;
+	}
+
+	@Override
+	public Runnable watchToken(String caller) {
+		return this.unusedTokens.watch(this.request.withCaller(caller), this.tokenUses::get);
 	}
 
 	@Override

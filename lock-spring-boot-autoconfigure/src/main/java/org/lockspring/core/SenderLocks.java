@@ -34,6 +34,8 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	private final StoredNames names;
 
+	private final UnusedTokens unusedTokens = new UnusedTokens();
+
 	private final Supplier<? extends List<? extends LeaseParticipant>> participants;
 
 	private final @Nullable Supplier<@Nullable String> currentHeader;
@@ -163,7 +165,8 @@ public final class SenderLocks implements AopInfrastructureBean {
 				.filter((lease) -> lease instanceof SenderLease held && held.isOf(resource, token))
 				.map(SenderLease.class::cast)
 				.findFirst()
-				.orElseGet(() -> new SenderLease(resource, this.names.of(resource), token, this.participants.get()));
+				.orElseGet(() -> new SenderLease(resource, this.names.of(resource), token, this.participants.get(),
+						this.unusedTokens));
 		}).toList();
 	}
 

@@ -2,9 +2,11 @@ package org.lockspring.core;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 
 /**
@@ -15,6 +17,18 @@ final class UnusedTokens {
 	private static final Log logger = LogFactory.getLog(UnusedTokens.class);
 
 	private final Set<String> reported = ConcurrentHashMap.newKeySet();
+
+	/**
+	 * Return a check that reports a call during which the number of uses has not grown.
+	 */
+	Runnable watch(LockRequest request, LongSupplier uses) {
+		long before = uses.getAsLong();
+		return () -> {
+			if (request.mode() == LockMode.CORRECTNESS && uses.getAsLong() == before) {
+				report(request);
+			}
+		};
+	}
 
 	void report(LockRequest request) {
 		if (this.reported.add(request.caller().isEmpty() ? request.name() : request.caller())) {
