@@ -2,6 +2,7 @@ package org.lockspring.autoconfigure;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -78,10 +79,12 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 			LockProperties properties) {
 		// Looked up late: a guard may need a transaction manager, which needs the fence
 		SingletonSupplier<List<LeaseParticipant>> all = SingletonSupplier.of(() -> participants.stream().toList());
+		SingletonSupplier<Optional<PrimaryGuard>> added = SingletonSupplier.of(() -> primary.stream().findFirst());
+		SingletonSupplier<List<FencingGuard>> found = SingletonSupplier
+			.of(() -> Stream.concat(primary.stream().flatMap(PrimaryGuard::unlessDeclared), guards.orderedStream())
+				.toList());
 		return new TransactionFence(
-				SingletonSupplier.of(() -> Stream
-					.concat(primary.stream().flatMap(PrimaryGuard::unlessDeclared), guards.orderedStream())
-					.toList()),
+				() -> added.obtain().map((guard) -> guard.applicable(found.obtain())).orElseGet(found::obtain),
 				properties.fencing().claimOnAcquire(),
 				// A lost counter can only be repaired before the method runs
 				() -> properties.fencing().heal() || all.obtain().stream().anyMatch(LeaseParticipant::keepsData));
@@ -217,7 +220,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		PrimaryGuard distributedLockPrimaryGuard(LockProperties properties, BeanFactory beanFactory,
 				LockBackends backends, ObjectProvider<JdbcFencingGuard> declared) {
 			return new PrimaryGuard(PrimaryGuard.create(properties, beanFactory, backends), declared,
-					backends.transactions() != null);
+					backends.transactions() != null, new ReadOnlyExemption());
 		}
 
 		@Bean

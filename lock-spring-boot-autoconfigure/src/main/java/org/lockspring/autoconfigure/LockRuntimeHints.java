@@ -32,6 +32,9 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				hints.proxies().registerJdkProxy(TypeReference.of(wrapped));
 			}
 		}
+		reflection.registerTypeIfPresent(classLoader,
+				"org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
+				MemberCategory.ACCESS_DECLARED_FIELDS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",

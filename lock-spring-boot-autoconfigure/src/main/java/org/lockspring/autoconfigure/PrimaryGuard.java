@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure;
 
+import java.util.List;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
@@ -20,8 +21,8 @@ import org.springframework.beans.factory.ObjectProvider;
  * @param sendersOnly whether the application's own locks belong to transactions, and need
  * no guard
  */
-record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> declared,
-		boolean sendersOnly) implements AutoCloseable, AopInfrastructureBean {
+record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> declared, boolean sendersOnly,
+		ReadOnlyExemption readOnly) implements AutoCloseable, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(PrimaryGuard.class);
 
@@ -30,6 +31,12 @@ record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> dec
 		LockBackend origin = backends.correctness();
 		return new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), (origin != null) ? origin.name() : "none",
 				fencing.claimTimeout(), fencing.jdbc().retention());
+	}
+
+	/** Return those of the application's guards that apply to the calling thread. */
+	List<FencingGuard> applicable(List<FencingGuard> guards) {
+		return (guards.contains(this.guard) && this.readOnly.appliesTo(this.guard))
+				? guards.stream().filter((other) -> !other.equals(this.guard)).toList() : guards;
 	}
 
 	/** Return the guard if it is needed and can work. Connects to the databases. */

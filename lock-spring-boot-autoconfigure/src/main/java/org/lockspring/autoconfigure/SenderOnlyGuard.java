@@ -24,6 +24,8 @@ final class SenderOnlyGuard implements FencingGuard, AutoCloseable, AopInfrastru
 
 	private final AtomicBoolean reported = new AtomicBoolean();
 
+	private final ReadOnlyExemption readOnly = new ReadOnlyExemption();
+
 	private volatile boolean hasTable;
 
 	SenderOnlyGuard(JdbcFencingGuard database) {
@@ -44,7 +46,7 @@ final class SenderOnlyGuard implements FencingGuard, AutoCloseable, AopInfrastru
 	public FencingGuard forSenders() {
 		if (this.hasTable || this.database.hasTable()) {
 			this.hasTable = true;
-			return this.database.forSenders();
+			return this.readOnly.appliesTo(this.database) ? this : this.database.forSenders();
 		}
 		// Earlier releases need no table here. After an upgrade, a refusal would reject
 		// every message

@@ -1,6 +1,7 @@
 package org.lockspring.jdbc;
 
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -19,6 +20,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -149,8 +151,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 			return;
 		}
 		boolean connected = TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
-		if (connected && TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-				&& TransactionSynchronizationManager.isActualTransactionActive()) {
+		if (isInReadOnlyTransaction()) {
 			throw new InvalidLockDefinitionException("Lock '" + resource + "'",
 					"it is acquired inside the read-only transaction '"
 							+ TransactionSynchronizationManager.getCurrentTransactionName()
@@ -172,6 +173,17 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 					"The fencing guard cannot claim '%s' in its database: %s".formatted(resource, ex.getMessage()), ex,
 					true);
 		}
+	}
+
+	/**
+	 * Return whether the thread uses the database in a read-only transaction. Does not
+	 * connect.
+	 * @return whether {@link #claim} would be refused for that reason
+	 */
+	public boolean isInReadOnlyTransaction() {
+		return TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+				&& TransactionSynchronizationManager.isActualTransactionActive()
+				&& TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
 	}
 
 	private boolean claimAndCommit(DataSource connections, String resource, FencingToken token) {
@@ -227,7 +239,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	@Override
 	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
-		return TrailingWrites.commit(this.dataSource, (transaction) -> tokens
+		return TrailingWrites.commit(this.dataSource, tokens.isEmpty() ? null : (transaction) -> tokens
 			.forEach((resource, token) -> claimInTransaction(transaction, resource, token, false)));
 	}
 
@@ -277,6 +289,22 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		return AutoCommitDataSource.hasRoute(this.dataSource);
 	}
 
+	/**
+	 * As {@link #withConnection}, but binds no connection to the transaction of another
+	 * database.
+	 */
+	private <T> T inspect(ConnectionCallback<T> callback) {
+		if (TransactionSynchronizationManager.hasResource(this.dataSource)) {
+			return withConnection(callback);
+		}
+		try (Connection connection = this.dataSource.getConnection()) {
+			return Objects.requireNonNull(callback.doInConnection(connection));
+		}
+		catch (SQLException ex) {
+			throw new CannotGetJdbcConnectionException("There is no usable connection: " + ex.getMessage(), ex);
+		}
+	}
+
 	private <T> T withConnection(ConnectionCallback<T> callback) {
 		return Objects.requireNonNull(new JdbcTemplate(this.dataSource).execute(callback));
 	}
@@ -287,7 +315,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public String createStatement() {
-		return withConnection(JdbcDialect::of).createStatement("fence");
+		return inspect(JdbcDialect::of).createStatement("fence");
 	}
 
 	/**
@@ -296,7 +324,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public boolean hasTable() {
-		return this.table.obtain().exists();
+		return inspect((connection) -> table(new SingleConnectionDataSource(connection, true)).exists());
 	}
 
 	/**
@@ -309,8 +337,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		ConnectionCallback<String> location = (
 				connection) -> connection.getMetaData().getURL().replaceFirst("[?;].*", "") + " "
 						+ connection.getCatalog() + " " + connection.getSchema();
-		return this.dataSource.equals(other.dataSource)
-				|| withConnection(location).equals(other.withConnection(location));
+		return this.dataSource.equals(other.dataSource) || inspect(location).equals(other.inspect(location));
 	}
 
 	/**

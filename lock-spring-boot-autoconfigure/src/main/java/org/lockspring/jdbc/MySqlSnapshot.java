@@ -40,4 +40,15 @@ final class MySqlSnapshot {
 		}
 	}
 
+	/**
+	 * Return whether a row that is newer than the snapshot cannot be written, an option
+	 * of MariaDB.
+	 */
+	static boolean restrictsWrites(Connection connection) throws SQLException {
+		try (Statement statement = connection.createStatement();
+				ResultSet result = statement.executeQuery("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'")) {
+			return result.next() && "ON".equals(result.getString(2));
+		}
+	}
+
 }

@@ -2,9 +2,11 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 
 import javax.sql.DataSource;
 
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -16,6 +18,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * The transaction of the current thread.
  */
 final class OpenTransaction {
+
+	private static final String RESTORES = "mustRestoreAutoCommit";
 
 	private OpenTransaction() {
 	}
@@ -45,13 +49,32 @@ final class OpenTransaction {
 	 * status meanwhile.
 	 */
 	static boolean hasCompleted(DataSource dataSource) {
+		return completed(dataSource).isPresent();
+	}
+
+	/**
+	 * Return whether Spring will switch the connection of a completed transaction back to
+	 * auto-commit.
+	 */
+	static boolean restoresAutoCommit(DataSource dataSource) {
+		// Asking the pool would take a second connection. JPA has switched before the
+		// callbacks
+		return completed(dataSource).map(DirectFieldAccessor::new)
+			.filter((fields) -> fields.isReadableProperty(RESTORES)
+					&& Boolean.TRUE.equals(fields.getPropertyValue(RESTORES)))
+			.isPresent();
+	}
+
+	private static Optional<JdbcTransactionObjectSupport> completed(DataSource dataSource) {
 		Object holder = TransactionSynchronizationManager.getResource(dataSource);
-		return TransactionSynchronizationManager.getResourceMap()
-			.keySet()
-			.stream()
-			.anyMatch((key) -> key instanceof DefaultTransactionStatus status && !status.isCompleted()
+		for (Object key : TransactionSynchronizationManager.getResourceMap().keySet()) {
+			if (key instanceof DefaultTransactionStatus status && !status.isCompleted()
 					&& status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc
-					&& jdbc.hasConnectionHolder() && jdbc.getConnectionHolder().equals(holder));
+					&& jdbc.hasConnectionHolder() && jdbc.getConnectionHolder().equals(holder)) {
+				return Optional.of(jdbc);
+			}
+		}
+		return Optional.empty();
 	}
 
 	/** Return the connection of the open transaction, which must not be closed. */

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -19,13 +20,14 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  */
 final class TrailingWrites {
 
+	private static final String POSTGRESQL_ABORTED = "25P02";
+
 	private TrailingWrites() {
 	}
 
 	/** End the writes before a new transaction, which could wait for their row locks. */
 	static void end(DataSource dataSource) {
-		if (OpenTransaction.hasCompleted(dataSource) && !commit(dataSource, (transaction) -> {
-		})) {
+		if (OpenTransaction.hasCompleted(dataSource) && !commit(dataSource, null)) {
 			new JdbcTemplate(dataSource).execute((ConnectionCallback<Boolean>) (writes) -> {
 				if (!writes.getAutoCommit()) {
 					writes.rollback();
@@ -37,12 +39,12 @@ final class TrailingWrites {
 
 	/**
 	 * Commit the writes if the return of the connection would.
-	 * @param claims runs in a second transaction, which stays open during the commit. In
-	 * that of the writes, an old snapshot could make a valid claim fail
+	 * @param claims runs in a transaction that ends with the commit or after it;
+	 * {@code null} if there is no token to claim
 	 * @return whether there was a commit
 	 */
-	static boolean commit(DataSource dataSource, Consumer<DataSource> claims) {
-		if (!OpenTransaction.hasCompleted(dataSource)) {
+	static boolean commit(DataSource dataSource, @Nullable Consumer<DataSource> claims) {
+		if (!OpenTransaction.restoresAutoCommit(dataSource)) {
 			return false;
 		}
 		try {
@@ -54,25 +56,51 @@ final class TrailingWrites {
 		}
 	}
 
-	private static boolean commit(Connection writes, DataSource dataSource, Consumer<DataSource> claims)
+	private static boolean commit(Connection writes, DataSource dataSource, @Nullable Consumer<DataSource> claims)
 			throws SQLException {
-		try (Connection second = dataSource.getConnection()) {
-			if (!second.getAutoCommit()) {
+		try {
+			if (claims != null && refusesNewerRows(writes)) {
+				commitBeside(writes, dataSource, claims);
+				return true;
+			}
+			if (claims != null) {
+				claims.accept(dataSource);
+			}
+			writes.commit();
+			return true;
+		}
+		catch (RuntimeException | SQLException ex) {
+			writes.rollback();
+			// The callback has ignored an error, which discards its writes without a lock
+			// too
+			if (((ex instanceof SQLException) ? ex : ex.getCause()) instanceof SQLException cause
+					&& POSTGRESQL_ABORTED.equals(cause.getSQLState())) {
 				return false;
 			}
+			throw ex;
+		}
+	}
+
+	/**
+	 * Return whether a valid claim could fail because its row has changed since the
+	 * snapshot.
+	 */
+	private static boolean refusesNewerRows(Connection writes) throws SQLException {
+		return writes.getTransactionIsolation() >= Connection.TRANSACTION_REPEATABLE_READ
+				&& (JdbcDialect.of(writes) != JdbcDialect.MYSQL || MySqlSnapshot.restrictsWrites(writes));
+	}
+
+	private static void commitBeside(Connection writes, DataSource dataSource, Consumer<DataSource> claims)
+			throws SQLException {
+		try (Connection second = dataSource.getConnection()) {
 			second.setAutoCommit(false);
 			try {
 				claims.accept(new SingleConnectionDataSource(second, true));
 				writes.commit();
-				return true;
 			}
 			finally {
 				second.setAutoCommit(true);
 			}
-		}
-		catch (RuntimeException | SQLException ex) {
-			writes.rollback();
-			throw ex;
 		}
 	}
 

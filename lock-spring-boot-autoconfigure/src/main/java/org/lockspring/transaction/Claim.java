@@ -107,12 +107,14 @@ final class Claim {
 
 	/**
 	 * Claim in the current transaction, unless another open transaction has claimed.
-	 * @param hasRead whether the transaction may have read data already
+	 * @param first whether this is the first statement of the transaction
+	 * @param hasRead whether the transaction may have read data that an older holder has
+	 * changed since
 	 */
-	void make(boolean hasRead) {
+	void make(boolean first, boolean hasRead) {
 		Claim other = findOther(Claim::isOpen);
 		if (other == null) {
-			this.first = !hasRead;
+			this.first = first;
 			claim(hasRead);
 		}
 		else if (!other.isOfThisThread()) {
@@ -227,9 +229,7 @@ final class Claim {
 				inner ? Runnable::run : OTHER_THREADS);
 		if (isBusy(repeated) && this.confirmed.getAsBoolean()) {
 			// The connection may be waiting for a row of the committing transaction. The
-			// store
-			// confirms that there is no later holder, and the claim keeps one out from
-			// now on
+			// store confirms that there is no later holder, and the claim keeps one out
 			this.repetitions.add(repeated);
 			return true;
 		}

@@ -23,6 +23,8 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 
 	private final @Nullable CurrentTransaction outer = get();
 
+	private final long begin = System.nanoTime();
+
 	private boolean completing;
 
 	private boolean lockedInCallback;
@@ -92,9 +94,20 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 
 	/** Return the status, unless the manager has no listeners. */
 	static Optional<TransactionStatus> status() {
+		return registered().map((current) -> current.status);
+	}
+
+	/**
+	 * Return whether the transaction is known to have begun after a
+	 * {@link System#nanoTime()}.
+	 */
+	static boolean beganAfter(long time) {
+		return registered().filter((current) -> current.begin - time > 0).isPresent();
+	}
+
+	private static Optional<CurrentTransaction> registered() {
 		return Optional.ofNullable(get())
-			.filter((current) -> callbacks(CurrentTransaction.class).anyMatch(current::equals))
-			.map((current) -> current.status);
+			.filter((current) -> callbacks(CurrentTransaction.class).anyMatch(current::equals));
 	}
 
 	/** Remember that the transaction is about to commit. */

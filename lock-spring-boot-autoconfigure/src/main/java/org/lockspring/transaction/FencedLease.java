@@ -80,7 +80,7 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 
 	void claim(Claim claim, boolean hasRead) {
 		this.claims.add(claim);
-		claim.make(hasRead);
+		claim.make(this.transaction != null, hasRead);
 	}
 
 	void claimAgain() {

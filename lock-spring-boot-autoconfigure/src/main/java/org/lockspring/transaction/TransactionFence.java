@@ -1,5 +1,6 @@
 package org.lockspring.transaction;
 
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -9,6 +10,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.BooleanSupplier;
@@ -77,6 +79,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	private final Map<String, List<FencingGuard>> sufficient = new ConcurrentHashMap<>();
 
 	private final ConcurrentMap<Claim.Key, Claim> openClaims = new ConcurrentHashMap<>();
+
+	/** The time by which all guards had committed the claim of an acquisition. */
+	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
 	private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
@@ -277,6 +282,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		try {
 			guards(lease).filter((guard) -> !later.contains(guard) && !guard.joinsCurrentTransaction())
 				.forEach((guard) -> guard.claim(lease.name(), token(lease)));
+			if (!active && later.isEmpty() && !this.guards.get().isEmpty()) {
+				this.claimedAt.put(lease.acquisition(), System.nanoTime());
+			}
 		}
 		finally {
 			TransactionSynchronizationManager.setActualTransactionActive(active);
@@ -335,7 +343,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 			for (FencingGuard guard : joining) {
 				use(lease);
 				fenced.claim(new Claim(key(guard, lease), this.openClaims, basis(whole, transaction == null),
-						lease::isConfirmed), transaction == null);
+						lease::isConfirmed), transaction == null && mayPredate(lease));
 			}
 			if (joining.isEmpty() && this.reported.add(name)) {
 				logger
@@ -363,6 +371,15 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (synchronizes) {
 			TransactionSynchronizationManager.registerSynchronization(fenced);
 		}
+	}
+
+	/**
+	 * Return whether the open transaction may have read data that an older holder has
+	 * changed since. On MySQL, checking that can start its snapshot too early.
+	 */
+	private boolean mayPredate(ManagedLease lease) {
+		Long claimed = this.claimedAt.get(lease.acquisition());
+		return claimed == null || !CurrentTransaction.beganAfter(claimed);
 	}
 
 	private Stream<FencingGuard> guards(ManagedLease lease) {

@@ -1,15 +1,20 @@
 package org.lockspring.autoconfigure;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.LongTtl;
@@ -25,6 +30,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,6 +40,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 class SeveralGuardsTests {
 
 	private static final LockRequest REQUEST = LockRequest.of("k").withMode(LockMode.CORRECTNESS);
+
+	private static final String HEADER = "\"k\";token=\"1\"";
 
 	private final String primary = url();
 
@@ -62,6 +71,26 @@ class SeveralGuardsTests {
 			assertThat(locked(context, "SELECT 'done'")).isEqualTo("done");
 			assertThat(output).containsOnlyOnce("The primary database is not fenced");
 		});
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "jdbc, true", "transaction, true", "transaction, false" })
+	void aReadOnlyTransactionIsReportedAndKeepsWorking(String backend, boolean declaresGuard, CapturedOutput output) {
+		(declaresGuard ? withGuard(url()) : this.runner)
+			.withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
+			.withPropertyValues("lock.correctness.backend=" + backend)
+			.run((context) -> {
+				TransactionTemplate reading = new TransactionTemplate(
+						context.getBean(PlatformTransactionManager.class));
+				reading.setReadOnly(true);
+				Supplier<Integer> claims = () -> context.getBean(SenderLocks.class)
+					.execute(HEADER, "k", (lease) -> context.getBean(JdbcTemplate.class)
+						.queryForObject("SELECT COUNT(*) FROM lock_fence", Integer.class));
+				reading
+					.executeWithoutResult((status) -> assertThat(List.of(claims.get(), claims.get())).containsOnly(0));
+				assertThat(output).containsOnlyOnce("is not claimed in the primary database");
+				assertThat(claims.get()).isOne();
+			});
 	}
 
 	private static String locked(BeanFactory context, String query) {

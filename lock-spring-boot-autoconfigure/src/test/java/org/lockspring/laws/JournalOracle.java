@@ -20,6 +20,7 @@ import org.lockspring.laws.Journal.Step;
 import org.mybatis.spring.MyBatisSystemException;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.TransactionSystemException;
 
 /** Compares a run of a {@link Journal} program with one that has no lock and no rival. */
@@ -29,6 +30,9 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		Verdict strict = strictVerdict();
 		if (strict.violated() && isOnlyFresher()) {
 			return Verdict.holds("limit: fresher than without the lock");
+		}
+		if (strict.violated() && conflictsWithOwnWrite()) {
+			return Verdict.holds("limit: own write, refused");
 		}
 		if (strict.violated() && startsSnapshotEarly()) {
 			return Verdict.holds("limit: the claim starts the snapshot");
@@ -50,6 +54,17 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 					.allMatch((i) -> this.reference.journals.get(i)
 						.chars()
 						.allMatch((letter) -> written().get(i).indexOf(letter) >= 0));
+	}
+
+	/**
+	 * A listener's change stays pending while a new transaction changes the same entity.
+	 */
+	private boolean conflictsWithOwnWrite() {
+		return Journal.usesJpa(this.program) && this.program.has(Outer.AFTER_COMMIT, Outer.LISTENER)
+				&& this.program.before().contains(Step.WRITE) && this.program.under().contains(Step.WRITE)
+				&& this.program.after().contains(Step.OTHER_LOCK)
+				&& this.locked.failure instanceof OptimisticLockingFailureException
+				&& this.locked.journals.equals(this.reference.journals);
 	}
 
 	/**
