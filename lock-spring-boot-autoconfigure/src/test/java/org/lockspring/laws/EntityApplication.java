@@ -2,14 +2,25 @@ package org.lockspring.laws;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
 
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import org.hibernate.Session;
+import org.lockspring.CurrentLock;
+import org.lockspring.FencingTokenHeader;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.carts.Carts;
+import org.lockspring.core.LockCallback;
+import org.lockspring.core.LockRegistry;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.core.SenderLocks;
 import org.lockspring.laws.EntityPrograms.Backend;
+import org.lockspring.laws.EntityPrograms.Entry;
 import org.lockspring.testing.RedisServer;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -19,9 +30,12 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+import static org.assertj.core.api.Assertions.entry;
 
 /** An application with the entities of {@link Carts}, on a dedicated database. */
 record EntityApplication(ConfigurableApplicationContext context) implements AutoCloseable {
@@ -79,6 +93,50 @@ record EntityApplication(ConfigurableApplicationContext context) implements Auto
 		}
 	}
 
+	LockTemplate locks() {
+		return this.context.getBean(LockTemplate.class);
+	}
+
+	void lock(Entry entry, LockMode mode, Runnable body) {
+		LockRequest request = LockRequest.of("cart").withMode(mode);
+		LockCallback<Boolean, RuntimeException> callback = (lease) -> {
+			body.run();
+			return true;
+		};
+		switch (entry) {
+			case ANNOTATION -> throw new AssertionError("The method takes the lock");
+			case TEMPLATE -> locks().execute(request, callback);
+			case REGISTRY -> {
+				Lock lock = this.context.getBean(LockRegistry.class).obtain(request);
+				lock.lock();
+				try (CurrentLock.Scope unlocking = lock::unlock) {
+					body.run();
+				}
+			}
+			case WITH, SENDER -> {
+				// On this thread, the acquisition itself would refresh the entities
+				try (LockLease lease = CompletableFuture
+					.supplyAsync(() -> locks().acquireDetached(request), (task) -> new Thread(task).start())
+					.join()) {
+					if (entry == Entry.WITH) {
+						CurrentLock.with(lease, () -> callback.doWithLock(lease));
+					}
+					else {
+						this.context.getBean(SenderLocks.class)
+							.execute(FencingTokenHeader.of(List.of(lease)), "cart", callback);
+					}
+				}
+			}
+		}
+	}
+
+	void revoke() {
+		locks().locks()
+			.stream()
+			.filter((lock) -> lock.owner() != null)
+			.forEach((lock) -> locks().revoke("cart", lock.owner(), "revoked by the program"));
+	}
+
 	void reset() {
 		List<String> statements = new ArrayList<>();
 		TABLES.forEach((table) -> statements.add(0, "DELETE FROM " + table));
@@ -110,6 +168,21 @@ record EntityApplication(ConfigurableApplicationContext context) implements Auto
 
 		@Transactional
 		public void required(Runnable body) {
+			body.run();
+		}
+
+		@Transactional(isolation = Isolation.READ_UNCOMMITTED)
+		public void readUncommitted(Runnable body) {
+			body.run();
+		}
+
+		@Transactional(isolation = Isolation.REPEATABLE_READ)
+		public void repeatableRead(Runnable body) {
+			body.run();
+		}
+
+		@Transactional(isolation = Isolation.SERIALIZABLE)
+		public void serializable(Runnable body) {
 			body.run();
 		}
 

@@ -49,10 +49,23 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 
 	}
 
+	enum Entry {
+
+		ANNOTATION, TEMPLATE, REGISTRY, WITH, SENDER
+
+	}
+
+	/** The isolation level of the transaction that begins under the lock. */
+	enum Level {
+
+		READ_COMMITTED, READ_UNCOMMITTED, REPEATABLE_READ, SERIALIZABLE
+
+	}
+
 	enum Step {
 
 		FIND, FIND_ITEM, READ, READ_ALL, KEEP, CHANGE, CHANGE_OWNER, CHANGE_KEPT, ADD, ADD_TO_KEPT, REMOVE, FLUSH,
-		QUERY, BULK_UPDATE, BULK_DELETE, ADD_ONE_SIDED, SQL_INSERT, LOCK, THROW, ROLLBACK_ONLY, RIVAL_CHANGE,
+		QUERY, BULK_UPDATE, BULK_DELETE, ADD_ONE_SIDED, SQL_INSERT, LOCK, THROW, ROLLBACK_ONLY, REVOKE, RIVAL_CHANGE,
 		RIVAL_CHANGE_OWNER, RIVAL_ADD, RIVAL_REMOVE, RIVAL_DELETE;
 
 		boolean isRival() {
@@ -76,7 +89,7 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 	private static final List<Step> RIVALS = Stream.of(Step.values()).filter(Step::isRival).toList();
 
 	private static final List<Step> OWN_STEPS = Stream
-		.concat(Stream.of(Step.values()).filter((step) -> !step.isRival()),
+		.concat(Stream.of(Step.values()).filter((step) -> !step.isRival() && step != Step.REVOKE),
 				Stream.of(Step.READ, Step.READ, Step.KEEP, Step.KEEP, Step.CHANGE, Step.ADD, Step.FLUSH))
 		.toList();
 
@@ -94,7 +107,8 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 
 	@Override
 	public List<Class<? extends Enum<?>>> dimensions() {
-		return List.of(Mapping.class, View.class, Boundary.class, LockMode.class, Backend.class);
+		return List.of(Mapping.class, View.class, Boundary.class, LockMode.class, Backend.class, Entry.class,
+				Level.class);
 	}
 
 	@Override
@@ -115,11 +129,39 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 		if (random.nextInt(20) == 0) {
 			under.add(random.nextInt(under.size() + 1), Step.RIVAL_CHANGE_OWNER);
 		}
-		return new Program<>(settings, before, under, ProgramFamily.draw(random, 2, OWN_STEPS));
+		if (random.nextInt(4) == 0) {
+			under.add(random.nextInt(under.size() + 1), Step.REVOKE);
+		}
+		Program<Step> program = new Program<>(settings, before, under, ProgramFamily.draw(random, 2, OWN_STEPS));
+		return choosesLevel(program) ? program : program.with(Level.READ_COMMITTED);
+	}
+
+	private static boolean choosesLevel(Program<Step> program) {
+		return program.has(Boundary.OWN) && !program.has(Entry.ANNOTATION);
+	}
+
+	/**
+	 * Return whether the entry point exists for this lock, and a lost lease would fail
+	 * one whole transaction.
+	 */
+	private static boolean isOffered(Program<Step> program) {
+		boolean correctness = program.has(LockMode.CORRECTNESS);
+		if (correctness && program.has(Backend.TRANSACTION)
+				&& program.has(Entry.REGISTRY, Entry.WITH, Entry.SENDER, Entry.TEMPLATE, Step.REVOKE)) {
+			return false;
+		}
+		if (program.has(Step.REVOKE) && (program.has(Backend.DISABLED, Entry.SENDER, Boundary.NONE, Boundary.OUTER,
+				Step.THROW, Step.ROLLBACK_ONLY) || program.under().contains(Step.RIVAL_CHANGE_OWNER))) {
+			return false;
+		}
+		return correctness || !program.has(Entry.SENDER, Step.REVOKE);
 	}
 
 	@Override
 	public boolean isValid(Program<Step> program) {
+		if (!isOffered(program) || !(choosesLevel(program) || program.has(Level.READ_COMMITTED))) {
+			return false;
+		}
 		if (program.has(Backend.TRANSACTION) && program.has(LockMode.CORRECTNESS)
 				&& program.has(Boundary.NONE, Boundary.REQUIRES_NEW)) {
 			return false;

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.hibernate.Hibernate;
 import org.hibernate.Session;
 import org.hibernate.jpa.SpecHints;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.carts.Carts;
@@ -21,6 +22,8 @@ import org.lockspring.carts.Carts.Row;
 import org.lockspring.carts.Mapping;
 import org.lockspring.laws.EntityApplication.Methods;
 import org.lockspring.laws.EntityPrograms.Boundary;
+import org.lockspring.laws.EntityPrograms.Entry;
+import org.lockspring.laws.EntityPrograms.Level;
 import org.lockspring.laws.EntityPrograms.Step;
 import org.lockspring.laws.EntityPrograms.View;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -116,6 +119,9 @@ final class EntityRun {
 			call(this.program.get(Boundary.class), () -> {
 				this.entered = true;
 				this.program.under().forEach(this::step);
+				if (this.program.has(Step.REVOKE) && this.variant != Variant.LOCKED) {
+					throw new LockLostException("In place of the refused commit");
+				}
 			});
 		}
 		catch (Thrown ex) {
@@ -148,14 +154,34 @@ final class EntityRun {
 	}
 
 	private void call(Boundary boundary, Runnable body) {
+		boolean annotated = this.program.has(Entry.ANNOTATION);
 		Consumer<Runnable> method = switch (boundary) {
-			case NONE -> choose(Runnable::run, this.methods::efficiency, this.methods::correctness);
-			case OWN, OUTER ->
-				choose(this.methods::required, this.methods::efficiencyRequired, this.methods::correctnessRequired);
+			case NONE ->
+				annotated ? choose(Runnable::run, this.methods::efficiency, this.methods::correctness) : this::enter;
+			case OWN, OUTER -> annotated ? transactionalMethod() : (inner) -> enter(() -> transaction().accept(inner));
 			case REQUIRES_NEW -> (inner) -> call(Boundary.NONE, () -> this.methods.requiresNew(inner));
 			case SUSPENDED -> (inner) -> this.methods.requiresNew(() -> call(Boundary.OWN, inner));
 		};
 		method.accept(body);
+	}
+
+	private void enter(Runnable body) {
+		Consumer<Runnable> locked = (inner) -> this.application.lock(this.program.get(Entry.class),
+				this.program.get(LockMode.class), inner);
+		choose(Runnable::run, locked, locked).accept(body);
+	}
+
+	private Consumer<Runnable> transactionalMethod() {
+		return choose(this.methods::required, this.methods::efficiencyRequired, this.methods::correctnessRequired);
+	}
+
+	private Consumer<Runnable> transaction() {
+		return switch (this.program.get(Level.class)) {
+			case READ_COMMITTED -> this.methods::required;
+			case READ_UNCOMMITTED -> this.methods::readUncommitted;
+			case REPEATABLE_READ -> this.methods::repeatableRead;
+			case SERIALIZABLE -> this.methods::serializable;
+		};
 	}
 
 	private Consumer<Runnable> choose(Consumer<Runnable> unlocked, Consumer<Runnable> efficiency,
@@ -169,6 +195,9 @@ final class EntityRun {
 	private void step(Step step) {
 		if (step.isRival()) {
 			rival(step);
+		}
+		else if (step == Step.REVOKE) {
+			this.application.revoke();
 		}
 		else if (step == Step.LOCK) {
 			if (this.variant == Variant.LOCKED) {
@@ -200,7 +229,7 @@ final class EntityRun {
 		}
 		CompletableFuture.runAsync(() -> {
 			try {
-				call(Boundary.OWN, () -> act(step, ++this.rivalNumber));
+				transactionalMethod().accept(() -> act(step, ++this.rivalNumber));
 			}
 			catch (LockNotAcquiredException ex) {
 				if (!this.entered) {
