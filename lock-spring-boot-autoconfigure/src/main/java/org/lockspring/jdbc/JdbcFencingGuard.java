@@ -214,7 +214,9 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		// Callers that wait for the lock may have all other connections
 		withConnection((connection) -> {
 			try {
-				claimInTransaction(this.dataSource, resource, token, false);
+				// Not through the data source: the transaction may have timed out
+				claimInTransaction(new SingleConnectionDataSource(OpenTransaction.connection(this.dataSource), true),
+						resource, token, false);
 				connection.commit();
 				return true;
 			}

@@ -57,8 +57,7 @@ final class OpenTransaction {
 	 * auto-commit.
 	 */
 	static boolean restoresAutoCommit(DataSource dataSource) {
-		// Asking the pool would take a second connection. JPA has switched before the
-		// callbacks
+		// Asking the pool would take a second connection. JPA has already switched
 		return completed(dataSource).map(DirectFieldAccessor::new)
 			.filter((fields) -> fields.isReadableProperty(RESTORES)
 					&& Boolean.TRUE.equals(fields.getPropertyValue(RESTORES)))

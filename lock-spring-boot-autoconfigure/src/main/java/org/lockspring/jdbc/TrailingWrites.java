@@ -64,15 +64,15 @@ final class TrailingWrites {
 				return true;
 			}
 			if (claims != null) {
-				claims.accept(dataSource);
+				// The timeout of the completed transaction must not apply
+				claims.accept(new SingleConnectionDataSource(writes, true));
 			}
 			writes.commit();
 			return true;
 		}
 		catch (RuntimeException | SQLException ex) {
 			writes.rollback();
-			// The callback has ignored an error, which discards its writes without a lock
-			// too
+			// An error that the callback has ignored discards its writes in any case
 			if (((ex instanceof SQLException) ? ex : ex.getCause()) instanceof SQLException cause
 					&& POSTGRESQL_ABORTED.equals(cause.getSQLState())) {
 				return false;

@@ -34,6 +34,7 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
@@ -90,6 +91,18 @@ class WorkingProgramsTests {
 	}
 
 	@Test
+	void aListenerOutlivesTheTimeoutOfItsTransaction() {
+		run(application(Database.H2, 2), () -> {
+			afterCommit(() -> this.locks.execute(REQUEST, (lease) -> {
+				increment(1);
+				expireTransaction();
+				return true;
+			}));
+			assertThat(amount(1)).isOne();
+		});
+	}
+
+	@Test
 	void aListenerIgnoresAFailedStatement() {
 		run(application(Database.POSTGRESQL, 1), () -> {
 			try (LockLease lease = this.locks.acquireDetached(REQUEST)) {
@@ -116,7 +129,9 @@ class WorkingProgramsTests {
 		run(application(database, 1), () -> {
 			try (LockLease lease = transaction().execute((status) -> {
 				status.setRollbackOnly();
-				return this.locks.acquire(REQUEST);
+				LockLease acquired = this.locks.acquire(REQUEST);
+				expireTransaction();
+				return acquired;
 			})) {
 				assertThat(this.jdbc.queryForList("SELECT token FROM lock_fence", Long.class))
 					.containsExactly(lease.fencingToken().value());
@@ -240,6 +255,11 @@ class WorkingProgramsTests {
 						listener.run();
 					}
 				}));
+	}
+
+	private void expireTransaction() {
+		((ConnectionHolder) TransactionSynchronizationManager.getResource(this.jdbc.getDataSource()))
+			.setTimeoutInSeconds(-60);
 	}
 
 	private int increment(int id) {
