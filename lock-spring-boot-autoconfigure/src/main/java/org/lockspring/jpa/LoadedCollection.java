@@ -102,9 +102,9 @@ final class LoadedCollection {
 		return differ(this.known, this.stored, true);
 	}
 
-	/** Return whether a flush would write this side of the association. */
-	boolean isOwned() {
-		return !this.persister.isInverse();
+	/** Return whether a flush of a change checks the version of the owner. */
+	boolean isVersioned() {
+		return this.persister.isVersioned();
 	}
 
 	/**
@@ -122,10 +122,7 @@ final class LoadedCollection {
 		List<Element> inserted = without(this.stored, this.known);
 		Type keys = this.keyType;
 		if (keys == null) {
-			// A changed value looks like a removal and an addition. An entity that the
-			// session has may be one whose owning side the caller has set
-			return !bothRemoved || ((added().isEmpty() || !this.type.isMutable()) && inserted.stream()
-				.allMatch((element) -> this.values.managed(this.type, element.value()) != null));
+			return !bothRemoved || !hasReplacement(inserted);
 		}
 		if (this.collection instanceof Map) {
 			return !bothRemoved && added().stream()
@@ -133,7 +130,20 @@ final class LoadedCollection {
 					.anyMatch((other) -> this.values.isSame(keys, own.key(), other.key())));
 		}
 		// Positions may have shifted, so only appending still means the same
-		return isOwned() && removed().isEmpty();
+		return !this.persister.isInverse() && removed().isEmpty();
+	}
+
+	/**
+	 * Return whether an element that both sides have removed may have a conflicting
+	 * successor.
+	 */
+	private boolean hasReplacement(List<Element> inserted) {
+		if (this.persister.isInverse()) {
+			// The session has the entities whose owning side the caller has set
+			return inserted.stream().anyMatch((element) -> this.values.managed(this.type, element.value()) == null);
+		}
+		// A changed value looks like a removal and an addition
+		return !inserted.isEmpty() || (this.type.isMutable() && !added().isEmpty());
 	}
 
 	private List<Element> added() {
@@ -144,8 +154,11 @@ final class LoadedCollection {
 		return without(this.known, this.current);
 	}
 
-	/** Change the contents only, because the caller may refer to the collection. */
-	void refresh(ReplacedValues replacedValues) {
+	/**
+	 * Change the contents only, because the caller may refer to the collection.
+	 * @return repeats the additions and removals of the caller
+	 */
+	Runnable refresh(ReplacedValues replacedValues) {
 		// Equal values may repeat, but the same entity is the same addition
 		List<Element> added = this.type.isEntityType() ? without(added(), without(this.stored, this.known)) : added();
 		List<Element> removed = removed();
@@ -161,9 +174,11 @@ final class LoadedCollection {
 		fill(fresh);
 		this.entry.postInitialize(this.collection, this.values.session());
 		this.collection.clearDirty();
-		if (!added.isEmpty() || !removed.isEmpty()) {
-			fill(Stream.concat(without(fresh, removed).stream(), added.stream()).toList());
-		}
+		return () -> {
+			if (!added.isEmpty() || !removed.isEmpty()) {
+				fill(Stream.concat(without(fresh, removed).stream(), added.stream()).toList());
+			}
+		};
 	}
 
 	/**

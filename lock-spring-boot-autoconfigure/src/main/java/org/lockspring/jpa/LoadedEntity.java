@@ -3,6 +3,7 @@ package org.lockspring.jpa;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 import org.hibernate.LockMode;
@@ -70,16 +71,18 @@ final class LoadedEntity {
 			.filter((i) -> isWritten(i) && !this.types[i].isAssociationType()
 					&& !StoredValues.isUnfetched(this.known[i]) && !isChanged(i)
 					&& this.types[i].isDirty(this.known[i], this.current[i], this.values.session()))
-			.mapToObj((i) -> this.persister.getEntityName() + "#" + this.persister.getPropertyNames()[i])
+			.mapToObj(this::name)
 			.findFirst();
 	}
 
 	/**
 	 * Compare the entity with its copy from another session, and change nothing yet.
+	 * @param overwriting receives each attribute whose pending change may hide an update
+	 * by another caller
 	 * @return refreshes what is stale
 	 * @throws OptimisticLockingFailureException if that could lose a change
 	 */
-	Runnable compare(Object row, List<LoadedCollection> collections, String lock) {
+	Runnable compare(Object row, List<LoadedCollection> collections, String lock, Consumer<String> overwriting) {
 		Object[] stored = storedValues(row);
 		int[] stale = attributes().filter((i) -> isStale(i, stored[i])).toArray();
 		List<LoadedCollection> staleCollections = collections.stream().filter(LoadedCollection::isStale).toList();
@@ -91,7 +94,7 @@ final class LoadedEntity {
 		staleCollections.forEach(LoadedCollection::evictFromCache);
 		boolean changed = isChanged();
 		boolean newerRow = IntStream.of(stale).anyMatch(this::revealsNewerRow);
-		if ((newerRow && (changed || collections.stream().anyMatch(this::changesOwner)))
+		if ((newerRow && (changed || isLockedOptimistically() || collections.stream().anyMatch(this::changesOwner)))
 				|| IntStream.of(stale).anyMatch((i) -> isChanged(i) && !mayOverwrite(i))
 				|| !staleCollections.stream().allMatch(LoadedCollection::isRefreshable)) {
 			throw refusal(lock, "it has changed in the database since. A refresh could lose the caller's changes");
@@ -99,14 +102,28 @@ final class LoadedEntity {
 		return () -> {
 			ReplacedValues replaced = new ReplacedValues(this.values,
 					message(lock, "the caller has changed a part of it that the lock had replaced with newer data"));
+			IntStream.of(stale)
+				.filter((i) -> isChanged(i) && !hasWrittenRow())
+				.mapToObj(this::name)
+				.forEach(overwriting);
 			IntStream.of(stale).forEach((i) -> refresh(i, stored[i], replaced));
-			staleCollections.forEach((collection) -> collection.refresh(replaced));
+			List<Runnable> pending = staleCollections.stream()
+				.map((collection) -> collection.refresh(replaced))
+				.toList();
 			if (newerRow && this.persister.isVersioned()) {
 				refreshVersion();
 			}
-			if (!changed) {
-				// Transient fields may be derived from what was refreshed
-				this.values.session().getFactory().getEventEngine().getCallbackRegistry().postLoad(this.entity);
+			try {
+				// Transient fields may be derived from what was refreshed. The callback
+				// must not take a pending change for stored state
+				if (!changed && collections.stream()
+					.filter(LoadedCollection::isChanged)
+					.allMatch(staleCollections::contains)) {
+					this.values.session().getFactory().getEventEngine().getCallbackRegistry().postLoad(this.entity);
+				}
+			}
+			finally {
+				pending.forEach(Runnable::run);
 			}
 		};
 	}
@@ -119,8 +136,17 @@ final class LoadedEntity {
 				: isWritten(attribute) && !hasWrittenRow();
 	}
 
+	/**
+	 * A refresh would hide the newer version from the check that the caller has asked
+	 * for.
+	 */
+	private boolean isLockedOptimistically() {
+		return this.entry.getLockMode() == LockMode.OPTIMISTIC
+				|| this.entry.getLockMode() == LockMode.OPTIMISTIC_FORCE_INCREMENT;
+	}
+
 	private boolean changesOwner(LoadedCollection collection) {
-		return collection.isChanged() && (collection.isOwned() || !this.persister.isVersioned());
+		return collection.isChanged() && (collection.isVersioned() || !this.persister.isVersioned());
 	}
 
 	/**
@@ -226,6 +252,10 @@ final class LoadedEntity {
 		LockMode mode = this.entry.getLockMode();
 		this.entry.postUpdate(this.entity, this.entry.getLoadedState(), this.persister.getVersion(this.entity));
 		this.entry.setLockMode(mode);
+	}
+
+	private String name(int attribute) {
+		return this.persister.getEntityName() + "#" + this.persister.getPropertyNames()[attribute];
 	}
 
 	private IntStream attributes() {

@@ -86,7 +86,7 @@ record ManagedEntities(EventSource session, String lock, Set<String> reported) {
 				collections.stream()
 					.map((collection) -> new LoadedCollection(values, collection, reader, copy))
 					.toList(),
-				this.lock);
+				this.lock, this::reportOverwrite);
 	}
 
 	/** Without the caller's filters, a filtered collection would look stale. */
@@ -151,6 +151,16 @@ record ManagedEntities(EventSource session, String lock, Set<String> reported) {
 			}
 		}, false);
 		return byOwner;
+	}
+
+	private void reportOverwrite(String attribute) {
+		if (this.reported.add(attribute)) {
+			logger.warn(
+					("Lock %s: SQL has changed %s without a new version, and a change from before the lock will overwrite it. "
+							+ "If that SQL can come from another caller, let it increment the version, "
+							+ "or change the entity only under the lock")
+						.formatted(this.lock, attribute));
+		}
 	}
 
 	private void reportMissingEquals(String name) {

@@ -80,8 +80,13 @@ public final class Carts {
 		@Transient
 		int derived;
 
+		@Transient
+		public Runnable onLoad = () -> {
+		};
+
 		@PostLoad
 		void loaded() {
+			this.onLoad.run();
 			loads.incrementAndGet();
 			this.derived = this.amount;
 		}

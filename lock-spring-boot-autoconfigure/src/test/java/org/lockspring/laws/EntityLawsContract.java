@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 import jakarta.persistence.CacheRetrieveMode;
+import jakarta.persistence.LockModeType;
 import org.hibernate.CacheMode;
 import org.hibernate.Hibernate;
 import org.junit.jupiter.api.AfterAll;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.carts.Carts.Buyer;
 import org.lockspring.carts.Carts.Cart;
 import org.lockspring.carts.Carts.Item;
@@ -88,7 +90,7 @@ abstract class EntityLawsContract {
 			: FIND BULK_UPDATE [ FIND ]                                | limit: own write, serial
 			: READ ADD_ONE_SIDED ADD [ READ ]                          | limit: own write, serial
 			: FIND BULK_UPDATE CHANGE_OWNER [ ]                        | limit: own write, refused
-			EMBEDDED_BAG: CHANGE BULK_UPDATE ADD [ READ ]              | limit: own write, serial
+			EMBEDDED_BAG: CHANGE BULK_UPDATE ADD [ READ ]              | limit: own write, no @PostLoad
 			ELEMENT_SET: READ SQL_INSERT ADD [ READ ]                  | limit: own write, serial
 			CONVERTED NONE: KEEP RIVAL_ADD [ CHANGE_KEPT READ ] THROW  | limit: replaced value, never flushed
 			""")
@@ -241,6 +243,44 @@ abstract class EntityLawsContract {
 			ReflectionTestUtils.setField(buyer, "amount", 2);
 			application.methods().efficiencyRequired(() -> ReflectionTestUtils.setField(buyer, "amount", 1));
 			assertThat(application.jdbc().queryForObject("SELECT amount FROM buyer", Integer.class)).isOne();
+		});
+	}
+
+	@ParameterizedTest
+	@EnumSource(names = { "OPTIMISTIC", "OPTIMISTIC_FORCE_INCREMENT" })
+	void refreshDoesNotDefeatAnOptimisticLock(LockModeType mode) {
+		inRequest((application, cart) -> assertThatExceptionOfType(OptimisticLockingFailureException.class)
+			.isThrownBy(() -> application.methods().required(() -> {
+				application.session().find(Buyer.class, 1L, mode);
+				application.jdbc().update("UPDATE buyer SET version = 1");
+				application.methods().unrelated();
+			})));
+	}
+
+	@Test
+	void twoReplacementsOfOneLinkAreRefused() {
+		inRequest((application, cart) -> {
+			application.jdbc().update("INSERT INTO label (id, amount) VALUES (3, 1), (4, 1)");
+			application.session().find(Label.class, 4L);
+			cart.labels.remove(application.session().find(Label.class, 1L));
+			cart.labels.add(application.session().find(Label.class, 3L));
+			application.jdbc().update("UPDATE cart_labels SET labels_id = 4 WHERE labels_id = 1");
+			assertThatExceptionOfType(OptimisticLockingFailureException.class)
+				.isThrownBy(application.methods()::unrelated);
+		});
+	}
+
+	@Test
+	void postLoadSeesOnlyStoredElements() {
+		inRequest((application, cart) -> {
+			List<Integer> sizes = new ArrayList<>();
+			cart.onLoad = () -> sizes.add(cart.labels.size());
+			cart.labels.remove(application.session().find(Label.class, 1L));
+			application.jdbc()
+				.batchUpdate("INSERT INTO label (id, amount) VALUES (3, 1)",
+						"INSERT INTO cart_labels (carts_id, labels_id) VALUES (1, 3)");
+			application.methods().efficiency(() -> assertThat(cart.labels).hasSize(2));
+			assertThat(sizes).containsExactly(3);
 		});
 	}
 

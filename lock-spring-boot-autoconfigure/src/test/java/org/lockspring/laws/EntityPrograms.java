@@ -268,12 +268,22 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 		if (locked.results.equals(serial.results)) {
 			return Verdict.holds(prefix + "serial");
 		}
+		// The callback would take a pending change for stored state
+		if (isStaleByItself(program) && program.has(Step.BULK_UPDATE)
+				&& program.before().stream().skip(stored(program.before())).anyMatch(Step::changes)
+				&& withoutDerived(locked).equals(withoutDerived(serial))) {
+			return Verdict.holds("limit: own write, no @PostLoad");
+		}
 		// Only a flush refuses the change. Until then, the entity does not show it
-		if (locked.changedReplacedValue && program.has(Step.THROW, Step.ROLLBACK_ONLY)
+		if (locked.changedReplacedValue && program.has(Step.THROW, Step.ROLLBACK_ONLY, Step.REVOKE)
 				&& locked.rows.equals(serial.rows)) {
 			return Verdict.holds("limit: replaced value, never flushed");
 		}
 		return differs(program, law, locked, serial);
+	}
+
+	private static String withoutDerived(EntityRun run) {
+		return run.results.toString().replaceAll("/\\d+", "");
 	}
 
 	private static Verdict differs(Program<Step> program, String law, EntityRun locked, EntityRun reference) {

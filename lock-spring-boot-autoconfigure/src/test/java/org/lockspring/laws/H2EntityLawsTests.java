@@ -1,9 +1,12 @@
 package org.lockspring.laws;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.carts.Carts.Cart;
 import org.lockspring.laws.EntityPrograms.Backend;
 import org.lockspring.testing.UsesServer;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +27,17 @@ class H2EntityLawsTests extends EntityLawsContract {
 				application.jdbc().update("UPDATE cart SET amount = 2");
 				application.methods().efficiency(() -> assertThat(cart.amount()).isOne());
 			});
+		}
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void overwritingAnUpdateThatKeptTheVersionIsReportedOnce(CapturedOutput output) {
+		try (EntityPrograms programs = new EntityPrograms(Database.H2)) {
+			programs.check("EMBEDDED_BAG OUTER: CHANGE_OWNER BULK_UPDATE CHANGE_OWNER [ ]");
+			assertThat(output).doesNotContain("without a new version");
+			programs.check("EMBEDDED_BAG: FIND BULK_UPDATE CHANGE_OWNER [ BULK_UPDATE ] CHANGE_OWNER LOCK");
+			assertThat(output).containsOnlyOnce("Buyer#amount without a new version");
 		}
 	}
 

@@ -123,7 +123,8 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 			return this.locked.toString().equals(this.reference.toString()) ? Verdict.holds("transparent")
 					: violates("transparency");
 		}
-		boolean complete = this.locked.entered && this.locked.outcome().equals(this.reference.outcome());
+		boolean complete = this.locked.entered == this.reference.entered
+				&& this.locked.outcome().equals(this.reference.outcome());
 		if (!isSerial(complete && this.locked.failure == null)) {
 			return violates("serial order");
 		}
