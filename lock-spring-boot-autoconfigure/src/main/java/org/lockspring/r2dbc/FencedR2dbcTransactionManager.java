@@ -1,8 +1,11 @@
 package org.lockspring.r2dbc;
 
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import io.r2dbc.spi.ConnectionFactory;
@@ -40,6 +43,12 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 	private final R2dbcFencingGuard guard;
 
 	/**
+	 * The transaction of each savepoint. Weak, because Spring may never end a cancelled
+	 * one.
+	 */
+	private final Map<Object, TransactionClaims> savepoints = Collections.synchronizedMap(new WeakHashMap<>());
+
+	/**
 	 * Create a transaction manager.
 	 * @param connectionFactory the connections to the database
 	 * @param guard the guard of the same database
@@ -68,8 +77,9 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 			TransactionDefinition definition) {
 		if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_NESTED
 				&& isExistingTransaction(transaction)) {
-			return super.doBegin(current, transaction, definition)
-				.then(Mono.justOrEmpty(currentClaims(current)).flatMap(TransactionClaims::savepointCreated));
+			return super.doBegin(current, transaction, definition).then(Mono.justOrEmpty(currentClaims(current))
+				.doOnNext((claims) -> this.savepoints.put(transaction, claims))
+				.flatMap(TransactionClaims::savepointCreated));
 		}
 		// The database may answer on a thread that has no lease
 		return ReactiveLockTemplate.currentLeases().flatMap((leases) -> {
@@ -127,16 +137,22 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 	protected Mono<Void> doRollback(TransactionSynchronizationManager current, GenericReactiveTransaction status) {
 		FencedTransaction fenced = find(current, status.getTransaction());
 		Mono<Void> rollback = Mono.defer(() -> super.doRollback(current, status));
-		return (fenced != null) ? fenced.complete().then(rollback).then(fenced.claims().rolledBack()) : rollback
-			.then(Mono.justOrEmpty(currentClaims(current)).flatMap(TransactionClaims::rolledBackToSavepoint));
+		if (fenced != null) {
+			return fenced.complete().then(rollback).then(fenced.claims().rolledBack());
+		}
+		TransactionClaims claims = this.savepoints.get(status.getTransaction());
+		return (claims != null) ? claims.rollBackToSavepoint(rollback) : rollback;
 	}
 
 	@Override
 	protected Mono<Void> doCleanupAfterCompletion(TransactionSynchronizationManager current, Object transaction) {
 		FencedTransaction fenced = find(current, transaction);
 		Mono<Void> cleanup = super.doCleanupAfterCompletion(current, transaction);
-		return (fenced != null) ? fenced.cleanUp(cleanup)
-				: cleanup.doOnSuccess((done) -> currentClaims(current).ifPresent(TransactionClaims::savepointReleased));
+		if (fenced != null) {
+			return fenced.cleanUp(cleanup);
+		}
+		TransactionClaims claims = this.savepoints.get(transaction);
+		return (claims != null) ? claims.releaseSavepoint(cleanup) : cleanup;
 	}
 
 	/** Return {@code null} for a savepoint. */

@@ -245,14 +245,23 @@ final class TransactionClaims {
 			.then();
 	}
 
-	/** Restore the claims that a rollback to a savepoint has undone. */
-	Mono<Void> rolledBackToSavepoint() {
-		return inOrder(this.rows.values(), (lease) -> precedesSavepoint(lease) ? Mono.empty()
-				: this.connection.run(() -> claimHere(lease, true)).onErrorResume((ex) -> notRestored(lease, ex)));
+	/**
+	 * Roll back to a savepoint. After a cancellation, Spring ends the transaction
+	 * concurrently, and a late statement would abort the claim that follows.
+	 */
+	Mono<Void> rollBackToSavepoint(Mono<Void> rollback) {
+		return this.connection.runUnlessEnding(rollback).then(Mono.defer(this::restoreClaims));
 	}
 
-	void savepointReleased() {
-		this.savepoints.poll();
+	private Mono<Void> restoreClaims() {
+		return inOrder(this.rows.values(),
+				(lease) -> precedesSavepoint(lease) ? Mono.empty()
+						: this.connection.runUnlessEnding(claimHere(lease, true))
+							.onErrorResume((ex) -> notRestored(lease, ex)));
+	}
+
+	Mono<Void> releaseSavepoint(Mono<Void> release) {
+		return this.connection.runUnlessEnding(release).doOnSuccess((done) -> this.savepoints.poll());
 	}
 
 	/** A rollback must not hide the exception that has caused it. */

@@ -34,12 +34,24 @@ final class TransactionConnection {
 		Mono<Void> guarded = Mono.defer(() -> this.ending ? Mono.error(new LockUnavailableException(
 				"The transaction ended before the fencing token was claimed in it. Let it wait for the locked call",
 				null, true)) : statements.get());
+		return enqueue(() -> guarded);
+	}
+
+	/** Run statements before the end of the transaction, or skip them if it has begun. */
+	Mono<Void> runUnlessEnding(Mono<Void> statements) {
+		return enqueue(() -> this.ending ? Mono.empty() : statements);
+	}
+
+	/**
+	 * Asks for the statements when they have their place, which a later end waits for.
+	 */
+	private Mono<Void> enqueue(Supplier<Mono<Void>> statements) {
 		return Mono.deferContextual((context) -> {
 			CompletableFuture<Void> done = new CompletableFuture<>();
 			// As a value, a failure is not logged if the subscriber has cancelled
 			return Mono
 				.fromFuture(Mono.fromFuture(this.last.getAndSet(done))
-					.then(guarded)
+					.then(statements.get())
 					.materialize()
 					.doOnNext((signal) -> done.complete(null))
 					.contextWrite(context)

@@ -109,11 +109,14 @@ final class ReactiveApplication implements AutoCloseable {
 					.blockLast());
 	}
 
-	void writeWithJdbc(LockLease lease, List<String> statements) {
+	void writeWithJdbc(LockLease lease, boolean checksInnerCommits, List<String> statements) {
 		JdbcTemplate jdbc = this.database.jdbc();
 		new TransactionTemplate(new JdbcTransactionManager(jdbc.getDataSource())).executeWithoutResult((status) -> {
 			this.jdbcGuard.claim(lease.name(), lease.fencingToken());
 			statements.forEach(jdbc::execute);
+			if (checksInnerCommits) {
+				this.jdbcGuard.checkCommits(lease.name(), lease.fencingToken());
+			}
 		});
 	}
 

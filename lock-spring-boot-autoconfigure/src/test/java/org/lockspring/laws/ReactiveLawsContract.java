@@ -39,7 +39,8 @@ abstract class ReactiveLawsContract {
 			": [ WRITE OVERTAKE AGAIN ]", "EFFICIENCY REQUIRED JDBC ONE_CONNECTION: [ AGAIN WRITE ] OTHER_MODE",
 			"SENDER OUTER JDBC: [ ] AGAIN", "OUTER JDBC: [ WRITE_BLOCKING ]", "OUTER JDBC: [ READ OVERTAKE WRITE ]",
 			"EFFICIENCY OUTER: [ ] OTHER_MODE", "OUTER OLDER_R2DBC: [ WRITE_NEW ] ABORT",
-			"OUTER OLDER_JDBC: [ WRITE_NEW ] THROW", "SAVEPOINT CAUGHT OLDER_JDBC: [ WRITE_NEW THROW ] RESUME",
+			"OUTER OLDER_JDBC: [ WRITE_NEW ] ABORT", "REPEATABLE_READ CAUGHT OLDER_JDBC: [ WRITE_NEW AGAIN ] RESUME",
+			"OUTER OLDER_RELEASE: [ WRITE_NEW ] THROW", "SAVEPOINT CAUGHT OLDER_RELEASE: [ WRITE_NEW THROW ] RESUME",
 			"OUTER: [ WRITE_NEW ] REVOKE", "OUTER REQUIRES_NEW CAUGHT: [ WRITE REVOKE ] READ",
 			"REPEATABLE_READ: READ RIVAL [ WRITE_NEW ]", "READ_ONLY_SNAPSHOT: READ RIVAL [ WRITE_NEW ]",
 			"REPEATABLE_READ JDBC: READ [ WRITE ]", "OUTER: [ READ BAD_SQL WRITE_NEW ]",
@@ -54,6 +55,15 @@ abstract class ReactiveLawsContract {
 		assertThat(this.programs.check("OUTER JDBC: [ WRITE_BLOCKING ] RIVAL")).isEqualTo(Verdict.holds("returned"));
 		assertThat(this.programs.check("OUTER JDBC: [ WRITE_BLOCKING ] REVOKE"))
 			.isEqualTo(Verdict.holds("LockOutcomeUnknownException"));
+	}
+
+	@Test
+	void cancellationInsideASavepointRestoresTheClaim() {
+		// Spring rolls back the savepoint and its transaction concurrently
+		for (int i = 0; i < 30; i++) {
+			assertThat(this.programs.check("SAVEPOINT OLDER_RELEASE: [ WRITE_NEW CANCEL ]"))
+				.isEqualTo(Verdict.holds("cancelled"));
+		}
 	}
 
 }

@@ -13,6 +13,8 @@ import java.util.Random;
  */
 final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 
+	private static final List<String> TABLES = List.of("written", "counter", "lock_fence");
+
 	private final Database kind;
 
 	private final ReactiveDatabase database;
@@ -24,6 +26,11 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 		this.database = new ReactiveDatabase(kind);
 		this.database.jdbc().execute("CREATE TABLE written (id VARCHAR(40), writer BIGINT)");
 		this.database.jdbc().execute((kind == Database.H2) ? "SET LOCK_TIMEOUT 1" : "SET lock_timeout = 1");
+		if (kind == Database.POSTGRESQL) {
+			// Autovacuum would lock an emptied table, and no statement waits here
+			TABLES.forEach(
+					(table) -> this.database.jdbc().execute("ALTER TABLE " + table + " SET (vacuum_truncate = false)"));
+		}
 	}
 
 	@Override
@@ -94,8 +101,7 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 				List.of(program.get(Backend.class), program.get(Pool.class)),
 				(absent) -> new ReactiveApplication(this.database, program.get(Backend.class),
 						program.has(Pool.ONE_CONNECTION) ? 1 : 10));
-		List.of("written", "counter", "lock_fence")
-			.forEach((table) -> this.database.jdbc().execute("DELETE FROM " + table));
+		TABLES.forEach((table) -> this.database.jdbc().execute("DELETE FROM " + table));
 		ReactiveRun.Result result = new ReactiveRun(this.database, application, program, true).execute();
 		if (program.has(Older.NO_OLDER) && !program.has(Step.RIVAL, Step.OVERTAKE, Step.REVOKE, Step.ABORT)) {
 			ReactiveRun.Result reference = new ReactiveRun(this.database, application, program, false).execute();
@@ -125,8 +131,12 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 
 	/** Count the documented limits under their own labels. */
 	private Verdict lostUpdate(Program<Step> program, ReactiveRun.Result result) {
-		if (program.has(Older.OLDER_JDBC) && program.has(Step.ABORT) && program.has(Own.REQUIRES_NEW, Step.WRITE_NEW)) {
-			return Verdict.holds("unprotected: JDBC holder during the rollback");
+		// On PostgreSQL, an error undoes the claim before the rollback does
+		boolean mayFail = this.kind == Database.POSTGRESQL && (program.has(Step.BAD_SQL)
+				|| (program.has(Failure.CAUGHT) && program.get(Outer.class).hasSnapshot()));
+		if (program.has(Older.OLDER_RELEASE) && (program.has(Step.ABORT) || (mayFail && program.has(Step.RESUME)))
+				&& program.has(Own.REQUIRES_NEW, Step.WRITE_NEW)) {
+			return Verdict.holds("unprotected: released version during the rollback");
 		}
 		if (program.get(Outer.class).hasSnapshot() && program.before().contains(Step.RIVAL)
 				&& program.has(Step.WRITE_NEW, Step.WRITE_BLOCKING)
@@ -207,7 +217,13 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 	 */
 	enum Older {
 
-		NO_OLDER, OLDER_R2DBC, OLDER_JDBC
+		NO_OLDER, OLDER_R2DBC, OLDER_JDBC,
+
+		/**
+		 * A JDBC holder that ignores the row of inner commits, as the released versions
+		 * do.
+		 */
+		OLDER_RELEASE
 
 	}
 

@@ -356,8 +356,8 @@ final class ReactiveRun {
 
 	private void resume() {
 		try {
-			if (this.program.has(Older.OLDER_JDBC)) {
-				this.application.writeWithJdbc(this.older, statements(0, OLDER));
+			if (this.program.has(Older.OLDER_JDBC, Older.OLDER_RELEASE)) {
+				this.application.writeWithJdbc(this.older, this.program.has(Older.OLDER_JDBC), statements(0, OLDER));
 			}
 			else if (this.older != null) {
 				this.application.write(this.older, statements(0, OLDER));
