@@ -206,12 +206,13 @@ class WorkingProgramsTests {
 
 	@Test
 	void aNamesakeMethodOfAnotherBeanKeepsItsOwnTransaction() {
-		run(application(Database.H2, 2).withPropertyValues("lock.correctness.backend=transaction")
-			.withBean(Orders.class)
-			.withBean(Audit.class), () -> {
-				this.context.getBean(Orders.class).record(() -> {
+		run(application(Database.H2, 2)
+			.withPropertyValues("lock.correctness.backend=transaction", "spring.aop.proxy-target-class=false")
+			.withBean("orders", Orders.class)
+			.withBean("audit", Audit.class), () -> {
+				this.context.getBean("orders", Recorder.class).record(() -> {
 					increment(1);
-					this.context.getBean(Audit.class).record(() -> {
+					this.context.getBean("audit", Recorder.class).record(() -> {
 						increment(2);
 						TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
 					});
@@ -270,8 +271,21 @@ class WorkingProgramsTests {
 		return this.jdbc.queryForObject("SELECT amount FROM counter WHERE id = ?", Integer.class, id);
 	}
 
-	static class Orders {
+	interface Recorder {
 
+		void record(Runnable work);
+
+	}
+
+	interface Purgeable {
+
+		void purge();
+
+	}
+
+	static class Orders implements Recorder {
+
+		@Override
 		@DistributedLock(key = "orders", mode = LockMode.CORRECTNESS)
 		public void record(Runnable work) {
 			work.run();
@@ -279,8 +293,16 @@ class WorkingProgramsTests {
 
 	}
 
-	static class Audit {
+	static class Audit implements Recorder, Purgeable {
 
+		/** Makes the library observe the transactions of this bean. */
+		@Override
+		@Transactional
+		@DistributedLock(key = "audit", mode = LockMode.CORRECTNESS)
+		public void purge() {
+		}
+
+		@Override
 		@Transactional(propagation = Propagation.REQUIRES_NEW)
 		public void record(Runnable work) {
 			work.run();
