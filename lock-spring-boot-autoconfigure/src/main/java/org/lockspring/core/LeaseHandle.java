@@ -116,7 +116,7 @@ record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Scope bin
 	@Override
 	public void release() {
 		this.binding.close();
-		this.section.leave(null);
+		this.section.release();
 	}
 
 	@Override

@@ -108,6 +108,24 @@ final class LockedSection {
 		return (failure instanceof RuntimeException unchecked) ? held.outcome(unchecked, commitsBefore) : failure;
 	}
 
+	/**
+	 * Leave the locks for a caller that does not say whether its code has failed. A
+	 * refusal that it is about to throw must not hide earlier commits, even if a
+	 * transaction or another holder keeps the lease.
+	 */
+	void release() {
+		boolean first = !isLeft();
+		leave(null);
+		for (int i = 0; first && i < this.leases.size(); i++) {
+			HeldLease held = this.leases.get(i);
+			LockLostException lost = held.loss().getNow(null);
+			if (lost != null && held.mode() == LockMode.CORRECTNESS && !held.isFenced()
+					&& held.commits() > this.commitsBefore[i]) {
+				throw outcomeUnknown(lost);
+			}
+		}
+	}
+
 	/** Leave the locks if nobody waits for the result of the critical section. */
 	void cancel() {
 		try {

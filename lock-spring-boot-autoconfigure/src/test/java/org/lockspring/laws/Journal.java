@@ -127,7 +127,9 @@ final class Journal {
 		if (contended) {
 			List<Step> phase = phases.get(List.of(0, 0, 1, 1, 1, 2).get(random.nextInt(6)));
 			int position = random.nextInt(phase.size() + 1);
-			phase.add(position, random.nextBoolean() ? Step.RIVAL : Step.RIVAL_NEW);
+			// Without a rival, only the commit may reveal the loss
+			phase.add(position, List.of(Step.RIVAL, Step.RIVAL, Step.RIVAL_NEW, Step.RIVAL_NEW, Step.REVOKE)
+				.get(random.nextInt(5)));
 			if (random.nextInt(4) > 0) {
 				phase.add(random.nextInt(position + 1), (random.nextInt(4) > 0) ? Step.LOSE : Step.REVOKE);
 			}

@@ -96,6 +96,7 @@ abstract class JournalContract {
 			OUTER REQUIRES_NEW: [ WRITE ] WRITE | transparent
 			TRANSACTION OUTER REQUIRES_NEW: [ WRITE ] WRITE | transparent
 			ALL_GUARDS ONCE SERIALIZABLE: [ WRITE_SECOND WRITE_NEW ] | transparent
+			REGISTRY OUTER: [ WRITE_NEW REVOKE WRITE_NEW ]           | outcome unknown
 			JPA TRANSACTION LISTENER: WRITE [ WRITE ] OTHER_LOCK     | limit: own write, refused
 			""")
 	void aShrunkProgramKeepsTheLaws(String program, String verdict) {

@@ -37,6 +37,9 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		if (strict.violated() && startsSnapshotEarly()) {
 			return Verdict.holds("limit: the claim starts the snapshot");
 		}
+		if (strict.violated() && readsUnclaimedSnapshot()) {
+			return Verdict.holds("limit: read-only transaction beside a second guard");
+		}
 		if (strict.violated() && readsUnmanagedSnapshot()) {
 			return Verdict.holds("limit: snapshot outside a transaction");
 		}
@@ -61,10 +64,20 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 	 */
 	private boolean conflictsWithOwnWrite() {
 		return Journal.usesJpa(this.program) && this.program.has(Outer.AFTER_COMMIT, Outer.LISTENER)
-				&& this.program.before().contains(Step.WRITE) && this.program.under().contains(Step.WRITE)
-				&& this.program.after().contains(Step.OTHER_LOCK)
+				&& (this.program.before().contains(Step.WRITE) || this.program.after().contains(Step.WRITE))
+				&& this.program.under().contains(Step.WRITE) && this.program.after().contains(Step.OTHER_LOCK)
 				&& this.locked.failure instanceof OptimisticLockingFailureException
 				&& this.locked.journals.equals(this.reference.journals);
+	}
+
+	/** The lock only warns here, so nothing notices an old snapshot. */
+	private boolean readsUnclaimedSnapshot() {
+		return this.program.has(Setup.ALL_GUARDS) && this.program.has(Outer.READ_ONLY)
+				&& this.program.before().contains(Step.READ)
+				&& (this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE)
+						|| (this.database == Database.MARIADB && this.program.has(Level.DEFAULT)))
+				&& this.locked.lockedReads.stream().anyMatch((read) -> !read.startsWith(this.locked.earlierRivals))
+				&& isSerial(false);
 	}
 
 	/**
@@ -179,10 +192,11 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 			return Verdict.holds("limit: MyBatis wraps a refused statement");
 		}
 		if (!String.join("", written()).isEmpty()) {
-			// The program has no locked call, and unlock() reports nothing while a
-			// transaction keeps the lock
-			boolean ofOneWrite = this.program.has(Entry.REGISTRY) && this.program.has(Outer.OUTER)
-					&& (failure instanceof LockLostException || failure instanceof StaleFencingTokenException);
+			// While a transaction keeps the lock, unlock() does not ask the store, and
+			// a refusal by Redis does not end the lease
+			boolean ofOneWrite = this.program.has(Entry.REGISTRY) && this.program.has(Outer.OUTER, Outer.READ_ONLY)
+					&& this.program.has(Step.LOSE) && this.program.has(Step.WRITE_REDIS)
+					&& failure instanceof StaleFencingTokenException;
 			return ofOneWrite ? Verdict.holds("limit: a registry lock's exception covers one write")
 					: violates("honest outcome");
 		}
