@@ -2,6 +2,7 @@ package org.lockspring.laws;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -18,7 +19,6 @@ import org.lockspring.laws.Journal.Own;
 import org.lockspring.laws.Journal.Setup;
 import org.lockspring.laws.Journal.Step;
 import org.mybatis.spring.MyBatisSystemException;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.TransactionSystemException;
@@ -123,9 +123,10 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 			return isConflict(rollback.getApplicationException()); // H2 has dropped the
 																	// savepoint
 		}
+		// H2 has further causes below its SQLException
 		return failure instanceof ConcurrencyFailureException
-				|| (failure != null && NestedExceptionUtils.getMostSpecificCause(failure) instanceof SQLException cause
-						&& "40001".equals(cause.getSQLState()));
+				|| Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+					.anyMatch((cause) -> cause instanceof SQLException sql && "40001".equals(sql.getSQLState()));
 	}
 
 	private Verdict strictVerdict() {
