@@ -133,7 +133,7 @@ final class LockInterceptor implements MethodInterceptor {
 		return result.orElseGet(method::skipped);
 	}
 
-	/** Takes the result instead of a callback, which would add frames to stack traces. */
+	/** Run a check after a call. A callback would add frames to stack traces. */
 	private static @Nullable Object checked(Runnable check, @Nullable Object result) {
 		check.run();
 		return result;

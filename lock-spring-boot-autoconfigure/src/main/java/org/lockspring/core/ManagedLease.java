@@ -37,8 +37,8 @@ public interface ManagedLease extends TrackedLease {
 	/**
 	 * Begin to watch a method that runs under this lease without having acquired it.
 	 * @param caller the name of the method
-	 * @return to run when the method has succeeded. Warns, once for each caller, if no
-	 * thread has used the fencing token meanwhile
+	 * @return a check to run when the method has succeeded. It warns, once for each
+	 * caller, if no thread has used the fencing token meanwhile
 	 */
 	default Runnable watchToken(String caller) {
 		return () -> {

@@ -214,7 +214,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		// Callers that wait for the lock may have all other connections
 		withConnection((connection) -> {
 			try {
-				// Not through the data source: the transaction may have timed out
+				// The data source would apply the timeout of the completed transaction
 				claimInTransaction(new SingleConnectionDataSource(OpenTransaction.connection(this.dataSource), true),
 						resource, token, false);
 				connection.commit();

@@ -37,13 +37,14 @@ final class TransactionConnection {
 		return enqueue(() -> guarded);
 	}
 
-	/** Run statements before the end of the transaction, or skip them if it has begun. */
+	/** Run statements before the transaction ends, unless it is already ending. */
 	Mono<Void> runUnlessEnding(Mono<Void> statements) {
 		return enqueue(() -> this.ending ? Mono.empty() : statements);
 	}
 
 	/**
-	 * Asks for the statements when they have their place, which a later end waits for.
+	 * Join the queue before choosing the statements, so that a concurrent {@link #end}
+	 * waits for them.
 	 */
 	private Mono<Void> enqueue(Supplier<Mono<Void>> statements) {
 		return Mono.deferContextual((context) -> {

@@ -229,7 +229,7 @@ final class Claim {
 				inner ? Runnable::run : OTHER_THREADS);
 		if (isBusy(repeated) && this.confirmed.getAsBoolean()) {
 			// The connection may be waiting for a row of the committing transaction. The
-			// store confirms that there is no later holder, and the claim keeps one out
+			// store confirms this holder, and the claim keeps later ones out
 			this.repetitions.add(repeated);
 			return true;
 		}
