@@ -1,7 +1,10 @@
 package org.lockspring;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.jspecify.annotations.Nullable;
@@ -31,11 +34,12 @@ public final class CurrentLock {
 	 */
 	public static LockLease lease() {
 		Held held = current.get();
-		if (held == null || held.bindings.isEmpty()) {
+		LockLease lease = (held != null) ? held.innermost() : null;
+		if (lease == null) {
 			throw new IllegalStateException("No lock is held here. Was the @DistributedLock method called through its "
 					+ "Spring bean, and not on 'this'?");
 		}
-		return held.bindings.get(0).lease;
+		return lease;
 	}
 
 	/**
@@ -100,7 +104,18 @@ public final class CurrentLock {
 	 */
 	public static List<LockLease> leases() {
 		Held held = current.get();
-		return (held != null) ? held.bindings.stream().map((binding) -> binding.lease).toList() : List.of();
+		return (held != null) ? held.all() : List.of();
+	}
+
+	/**
+	 * Return the leases of one key that are bound to this thread, including those that
+	 * were lost. The cost does not depend on how many other locks the thread holds.
+	 * @param key the key, as it was requested
+	 * @return the leases, innermost first
+	 */
+	public static List<LockLease> leases(String key) {
+		Held held = current.get();
+		return (held != null) ? held.of(key) : List.of();
 	}
 
 	/**
@@ -185,15 +200,8 @@ public final class CurrentLock {
 	}
 
 	private static @Nullable LockLease find(String key) {
-		Held held = current.get();
-		if (held != null) {
-			for (Binding binding : held.bindings) {
-				if (binding.lease.key().equals(key)) {
-					return binding.lease;
-				}
-			}
-		}
-		return null;
+		List<LockLease> leases = leases(key);
+		return leases.isEmpty() ? null : leases.get(0);
 	}
 
 	/**
@@ -245,28 +253,88 @@ public final class CurrentLock {
 	}
 
 	/**
-	 * The leases of one thread, innermost first. Another thread may close one of them.
+	 * The leases of one thread. Another thread may close one of them. Each binding is in
+	 * two linked lists, that of all bindings and that of its key, so that binding,
+	 * unbinding and finding a lease take constant time.
 	 */
 	private static final class Held {
 
-		private volatile List<Binding> bindings = List.of();
+		private final Map<String, Binding> byKey = new HashMap<>(2);
+
+		private @Nullable Binding innermost;
+
+		/** The result of {@link #all()} until a binding changes. */
+		private @Nullable List<LockLease> all;
 
 		synchronized Scope push(LockLease lease) {
 			Binding binding = new Binding(this, lease);
-			List<Binding> after = new ArrayList<>(this.bindings.size() + 1);
-			after.add(binding);
-			after.addAll(this.bindings);
-			this.bindings = after;
+			binding.outerOfKey = this.byKey.put(binding.key, binding);
+			binding.outer = this.innermost;
+			if (this.innermost != null) {
+				this.innermost.inner = binding;
+			}
+			this.innermost = binding;
+			this.all = null;
 			return binding;
 		}
 
 		synchronized void remove(Binding binding) {
-			List<Binding> after = new ArrayList<>(this.bindings);
-			after.remove(binding);
-			this.bindings = after;
-			if (after.isEmpty() && current.get() == this) {
+			if (binding.closed) {
+				return;
+			}
+			binding.closed = true;
+			if (binding.outer != null) {
+				binding.outer.inner = binding.inner;
+			}
+			if (binding.inner != null) {
+				binding.inner.outer = binding.outer;
+			}
+			else {
+				this.innermost = binding.outer;
+			}
+			removeFromKey(binding);
+			// A closed scope that its user keeps must not keep other leases
+			binding.inner = null;
+			binding.outer = null;
+			binding.outerOfKey = null;
+			this.all = null;
+			if (this.innermost == null && current.get() == this) {
 				current.remove();
 			}
+		}
+
+		private void removeFromKey(Binding binding) {
+			Binding inner = this.byKey.computeIfPresent(binding.key,
+					(key, first) -> (first == binding) ? binding.outerOfKey : first);
+			while (inner != null && inner.outerOfKey != binding) {
+				inner = inner.outerOfKey;
+			}
+			if (inner != null) {
+				inner.outerOfKey = binding.outerOfKey;
+			}
+		}
+
+		synchronized @Nullable LockLease innermost() {
+			return (this.innermost != null) ? this.innermost.lease : null;
+		}
+
+		synchronized List<LockLease> all() {
+			if (this.all == null) {
+				List<LockLease> leases = new ArrayList<>();
+				for (Binding binding = this.innermost; binding != null; binding = binding.outer) {
+					leases.add(binding.lease);
+				}
+				this.all = Collections.unmodifiableList(leases);
+			}
+			return this.all;
+		}
+
+		synchronized List<LockLease> of(String key) {
+			List<LockLease> leases = new ArrayList<>(1);
+			for (Binding binding = this.byKey.get(key); binding != null; binding = binding.outerOfKey) {
+				leases.add(binding.lease);
+			}
+			return Collections.unmodifiableList(leases);
 		}
 
 	}
@@ -277,9 +345,20 @@ public final class CurrentLock {
 
 		private final LockLease lease;
 
+		private final String key;
+
+		private @Nullable Binding outer;
+
+		private @Nullable Binding inner;
+
+		private @Nullable Binding outerOfKey;
+
+		private boolean closed;
+
 		Binding(Held held, LockLease lease) {
 			this.held = held;
 			this.lease = lease;
+			this.key = lease.key();
 		}
 
 		@Override

@@ -383,7 +383,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	/** Return whether the thread has this lease or a handle of it. */
 	private boolean isBound() {
-		return CurrentLock.leases()
+		return CurrentLock.leases(key())
 			.stream()
 			.anyMatch((bound) -> bound instanceof ManagedLease managed && equals(managed.acquisition()));
 	}

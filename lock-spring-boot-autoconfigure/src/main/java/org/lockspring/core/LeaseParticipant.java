@@ -120,4 +120,15 @@ public interface LeaseParticipant {
 		return List.of();
 	}
 
+	/**
+	 * Return the {@linkplain #kept() kept} leases of one key. This method is called for
+	 * every acquisition, so a participant that can keep many leases overrides it.
+	 * @param key the key, as it was requested
+	 * @return the leases
+	 */
+	default Collection<ManagedLease> kept(String key) {
+		Collection<ManagedLease> kept = kept();
+		return kept.isEmpty() ? kept : kept.stream().filter((lease) -> lease.key().equals(key)).toList();
+	}
+
 }

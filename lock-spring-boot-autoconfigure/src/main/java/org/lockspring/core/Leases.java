@@ -278,12 +278,12 @@ final class Leases {
 	 * @return {@code null} if there is none
 	 */
 	@Nullable HeldLease reenter(LockRequest request) {
-		HeldLease held = find(request.key(), CurrentLock.leases(), false);
+		HeldLease held = find(request.key(), CurrentLock.leases(request.key()), false);
 		if (held != null) {
 			return reenter(request, held);
 		}
 		for (LeaseParticipant participant : this.lines.participants()) {
-			HeldLease kept = find(request.key(), participant.kept(), true);
+			HeldLease kept = find(request.key(), participant.kept(request.key()), true);
 			if (kept != null) {
 				this.lines.participants().forEach((each) -> each.reentering(kept));
 				return reenter(request, kept);

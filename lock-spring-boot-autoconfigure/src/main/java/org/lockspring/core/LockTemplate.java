@@ -214,7 +214,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * @return {@code null} if the sender does not hold the lock
 	 */
 	@Nullable SenderLease heldBySender(LockRequest request) {
-		for (LockLease lease : CurrentLock.leases()) {
+		for (LockLease lease : CurrentLock.leases(request.key())) {
 			if (lease instanceof SenderLease sent && sent.isOf(request.key(), this.settings)) {
 				return sent.reenter();
 			}
