@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The key of a lock cannot be used: it is {@code null}, empty, or has no stable text
- * form. The critical section did not run.
+ * form, or the call exceeds {@code lock.limits.*}. The critical section did not run.
  *
  * @since 0.1.0
  */

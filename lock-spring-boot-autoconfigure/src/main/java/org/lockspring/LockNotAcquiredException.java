@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  */
 public class LockNotAcquiredException extends LockException {
 
+	private final @Nullable String key;
+
 	private final transient @Nullable LockHolder holder;
 
 	/**
@@ -25,7 +27,18 @@ public class LockNotAcquiredException extends LockException {
 	 * @param holder who holds the lock; {@code null} if it is not known
 	 */
 	public LockNotAcquiredException(String message, @Nullable LockHolder holder) {
+		this(message, null, holder);
+	}
+
+	/**
+	 * Create an exception.
+	 * @param message what happened, with the key
+	 * @param key the key of the busy lock; {@code null} if it is not known
+	 * @param holder who holds the lock; {@code null} if it is not known
+	 */
+	public LockNotAcquiredException(String message, @Nullable String key, @Nullable LockHolder holder) {
 		super(message, null);
+		this.key = key;
 		this.holder = holder;
 	}
 
@@ -36,7 +49,17 @@ public class LockNotAcquiredException extends LockException {
 	 */
 	public LockNotAcquiredException(String message, @Nullable Throwable cause) {
 		super(message, cause);
+		this.key = null;
 		this.holder = null;
+	}
+
+	/**
+	 * Return which of the requested locks was busy.
+	 * @return the key, as it was requested; {@code null} if it is not known, or if the
+	 * wait was interrupted
+	 */
+	public @Nullable String getKey() {
+		return this.key;
 	}
 
 	/**

@@ -220,7 +220,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 * Each permit is a lock of its own in the store: {@code import}, {@code import#2} and
 	 * {@code import#3}. A caller gets any of them, and has the same guarantees as with a
 	 * single lock. If a caller that holds a permit requests the key again, it uses that
-	 * permit. Reactive callers cannot use permits.
+	 * permit.
 	 * @param permits 1 to 100; more than 1 only in {@link LockMode#EFFICIENCY}
 	 * @return a request
 	 */

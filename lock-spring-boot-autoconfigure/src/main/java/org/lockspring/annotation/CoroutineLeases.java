@@ -50,7 +50,7 @@ final class CoroutineLeases extends AbstractCoroutineContextElement
 	@Override
 	public List<CurrentLock.Scope> updateThreadContext(CoroutineContext context) {
 		List<LockLease> missing = new ArrayList<>(this.leases);
-		missing.removeAll(CurrentLock.leases());
+		missing.removeIf((lease) -> CurrentLock.leases(lease.key()).contains(lease));
 		Collections.reverse(missing); // the innermost lease is bound last
 		return missing.stream().map(CurrentLock::bind).toList();
 	}

@@ -17,9 +17,10 @@ import org.springframework.core.annotation.AliasFor;
  * <p>
  * The most specific annotation wins: target method, target class, interface method,
  * interface. If the annotation is repeated, the method needs all of the locks, and
- * acquires them in the order of their keys. The lock is inside of {@code @Async} and
- * {@code @Retryable} (but outside of Spring Retry's), and outside of
- * {@code @Transactional}, so that the transaction commits before the lock is released.
+ * acquires all or none. Each has its own wait time and reaction if it is busy. The lock
+ * is inside of {@code @Async} and {@code @Retryable} (but outside of Spring Retry's), and
+ * outside of {@code @Transactional}, so that the transaction commits before the lock is
+ * released.
  * <p>
  * The lock is held until the work ends, which may be after the method returns: until the
  * returned {@code CompletionStage} or {@code Future} is complete, the subscription to the
@@ -103,7 +104,7 @@ public @interface DistributedLock {
 	 * The number of calls that may run at once over all instances, 1 to 100. All methods
 	 * with the same key must use the same number. More than 1 is only possible in
 	 * EFFICIENCY, because a fencing token cannot protect several valid holders from each
-	 * other, and not for reactive methods.
+	 * other.
 	 * @return the number of permits, by default 1
 	 */
 	int permits() default 1;

@@ -156,7 +156,16 @@ final class LockInterceptor implements MethodInterceptor {
 	private @Nullable Object runOnce(LockedMethod method, MethodInvocation invocation, PlannedLock lock,
 			LockLease lease, AtomicReference<@Nullable LockRun> found) throws Throwable {
 		RunPeriods periods = Objects.requireNonNull(lock.once());
-		WorkOnce work = new WorkOnce(method, invocation);
+		Call<@Nullable Object> work = new Call<>(method) {
+
+			@Override
+			@SuppressWarnings("NullAway") // it does not see that a callback may return
+											// null
+			public @Nullable Object doWithLock(LockLease held) throws Throwable {
+				return invocation.proceed();
+			}
+
+		};
 		Function<LockRun, @Nullable Object> done = (run) -> {
 			found.set(run);
 			return method.skipped();
@@ -187,53 +196,40 @@ final class LockInterceptor implements MethodInterceptor {
 		return false;
 	}
 
-	/**
-	 * Acquire the locks and run the method. Locks that differ in their wait time or in
-	 * the reaction to a busy lock are acquired one inside the other, and all others
-	 * together.
-	 */
+	/** Acquire the locks, all or none, and run the method. */
 	@SuppressWarnings("NullAway") // it does not see that a callback may return null
 	private @Nullable Object run(LockedMethod method, MethodInvocation invocation, List<PlannedLock> locks)
 			throws Throwable {
 		if (locks.isEmpty()) {
 			return invocation.proceed();
 		}
-		long start = System.nanoTime();
 		PlannedLock first = locks.get(0);
-		boolean single = locks.size() == 1 || !locks.stream().allMatch(first::isAcquiredLike);
-		List<LockRequest> requests = single ? List.of(first.request())
-				: locks.stream().map(PlannedLock::request).toList();
-		List<PlannedLock> further = locks.subList(requests.size(), locks.size());
-		boolean future = method.completion() == LockedMethod.Completion.FUTURE;
+		List<LockRequest> requests = PlannedLock.requests(locks);
 		AtomicBoolean begun = new AtomicBoolean();
 		AtomicReference<@Nullable LockRun> done = new AtomicReference<>();
-		LockCallback<@Nullable Object, Throwable> callback = new MethodCallback<>() {
-
-			@Override
-			public @Nullable Object doWithLock(LockLease lease) throws Throwable {
-				begun.set(true);
-				if (!further.isEmpty()) {
-					return run(method, invocation, PlannedLock.after(start, further));
-				}
-				return (first.once() != null) ? runOnce(method, invocation, first, lease, done) : invocation.proceed();
-			}
-
-			@Override
-			public Method method() {
-				return method.method();
-			}
-
-			@Override
-			public Class<?> type() {
-				return method.type();
-			}
-
-		};
 		Object result;
 		try {
-			result = future
-					? this.operations.get().executeAllAsync(requests, (lease) -> stage(callback.doWithLock(lease)))
-					: this.operations.get().executeAll(requests, callback);
+			if (method.completion() == LockedMethod.Completion.FUTURE) {
+				return this.operations.get().executeAllAsync(requests, new Call<CompletionStage<Object>>(method) {
+
+					@Override
+					public CompletionStage<Object> doWithLock(LockLease lease) throws Throwable {
+						begun.set(true);
+						return stage(invocation.proceed());
+					}
+
+				});
+			}
+			result = this.operations.get().executeAll(requests, new Call<@Nullable Object>(method) {
+
+				@Override
+				public @Nullable Object doWithLock(LockLease lease) throws Throwable {
+					begun.set(true);
+					return (first.once() != null) ? runOnce(method, invocation, first, lease, done)
+							: invocation.proceed();
+				}
+
+			});
 		}
 		catch (LockOutcomeUnknownException ex) {
 			if (done.get() == null) {
@@ -244,7 +240,7 @@ final class LockInterceptor implements MethodInterceptor {
 		}
 		catch (LockNotAcquiredException ex) {
 			// The method itself may throw it, for another lock
-			if (begun.get() || first.onBusy() == OnBusy.THROW || Thread.currentThread().isInterrupted()) {
+			if (begun.get() || !PlannedLock.skips(locks, ex) || Thread.currentThread().isInterrupted()) {
 				throw ex;
 			}
 			return method.skipped();
@@ -280,14 +276,18 @@ final class LockInterceptor implements MethodInterceptor {
 		return stage;
 	}
 
-	/** Calls a method whose work is done once. */
-	private record WorkOnce(LockedMethod locked,
-			MethodInvocation invocation) implements MethodCallback<@Nullable Object, Throwable> {
+	/** Calls a locked method. A lambda inside it would add a frame to stack traces. */
+	private abstract static class Call<T extends @Nullable Object> implements MethodCallback<T, Throwable> {
+
+		private final LockedMethod locked;
+
+		Call(LockedMethod locked) {
+			this.locked = locked;
+		}
 
 		@Override
-		@SuppressWarnings("NullAway") // it does not see that a callback may return null
-		public @Nullable Object doWithLock(LockLease lease) throws Throwable {
-			return this.invocation.proceed();
+		public boolean hasSeparateWaitTimes() {
+			return true;
 		}
 
 		@Override

@@ -92,10 +92,6 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		if (leadership != null) {
 			locked.requireLeaderCanRun(leadership, skippable);
 		}
-		if (locked.isReactive() && locks.stream().anyMatch((lock) -> lock.request().permits() > 1)) {
-			throw locked.refuse("a reactive method cannot wait for one of several permits",
-					"Return CompletableFuture, or use permits = 1");
-		}
 		if (!skippable && locks.stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
 			throw new InvalidLockDefinitionException(locked + " onBusy",
 					"SKIP returns no value when the lock is busy, and the method must return a "

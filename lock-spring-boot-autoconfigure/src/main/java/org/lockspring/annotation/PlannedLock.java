@@ -1,11 +1,10 @@
 package org.lockspring.annotation;
 
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.once.RunPeriods;
 
@@ -48,18 +47,18 @@ record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @N
 		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once, this.repeatFailed);
 	}
 
-	/**
-	 * Return further locks of a call with the wait time that remains to them.
-	 * @param start the start of the wait for earlier locks, from
-	 * {@link System#nanoTime()}
-	 */
-	static List<PlannedLock> after(long start, List<PlannedLock> locks) {
-		Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
-		return locks.stream().map((lock) -> {
-			Duration waitTime = lock.request.waitTime();
-			return (waitTime == null) ? lock : lock.with(lock.request
-				.withWaitTime((waitTime.compareTo(elapsed) > 0) ? waitTime.minus(elapsed) : Duration.ZERO));
-		}).toList();
+	static List<LockRequest> requests(List<PlannedLock> locks) {
+		return (locks.size() == 1) ? List.of(locks.get(0).request) : locks.stream().map(PlannedLock::request).toList();
+	}
+
+	/** Return whether a call is skipped: the lock that was busy decides. */
+	static boolean skips(List<PlannedLock> locks, LockNotAcquiredException busy) {
+		// An application's own LockOperations may not name the key
+		return locks.stream()
+			.filter((lock) -> lock.request.key().equals(busy.getKey()))
+			.findFirst()
+			.map((lock) -> lock.onBusy == OnBusy.SKIP)
+			.orElseGet(() -> locks.stream().allMatch((lock) -> lock.onBusy == OnBusy.SKIP));
 	}
 
 	/**
@@ -68,11 +67,6 @@ record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @N
 	 */
 	boolean covers(PlannedLock other) {
 		return this.key.text().equals(other.key.text()) && this.request.mode().compareTo(other.request.mode()) >= 0;
-	}
-
-	/** Return whether both locks wait equally long and react equally if they are busy. */
-	boolean isAcquiredLike(PlannedLock other) {
-		return this.onBusy == other.onBusy && Objects.equals(this.request.waitTime(), other.request.waitTime());
 	}
 
 }

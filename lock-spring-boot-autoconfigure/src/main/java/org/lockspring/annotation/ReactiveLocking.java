@@ -1,6 +1,7 @@
 package org.lockspring.annotation;
 
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -8,6 +9,8 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockRequest;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.reactivestreams.Publisher;
@@ -68,17 +71,25 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 		}
 	}
 
-	/** Acquire the locks, each inside the one before, and run the work. */
+	/** Acquire the locks, all or none, and run the work. */
 	private Flux<Object> run(List<PlannedLock> locks, Supplier<Publisher<Object>> work) {
 		if (locks.isEmpty()) {
 			return Flux.from(work.get());
 		}
-		long start = System.nanoTime();
-		PlannedLock lock = locks.get(0);
-		Function<LockLease, Flux<Object>> inner = (lease) -> run(
-				PlannedLock.after(start, locks.subList(1, locks.size())), work);
-		return (lock.onBusy() == OnBusy.SKIP) ? this.template.tryExecuteMany(lock.request(), inner)
-				: this.template.executeMany(lock.request(), inner);
+		AtomicBoolean begun = new AtomicBoolean();
+		Function<LockLease, Publisher<Object>> chain = (lease) -> {
+			begun.set(true);
+			return work.get();
+		};
+		if (locks.size() == 1) {
+			// A subclass or a stub of the template may know only these methods
+			LockRequest request = locks.get(0).request();
+			return (locks.get(0).onBusy() == OnBusy.SKIP) ? this.template.tryExecuteMany(request, chain)
+					: this.template.executeMany(request, chain);
+		}
+		return this.template.executeAll(PlannedLock.requests(locks), chain)
+			.onErrorComplete((ex) -> ex instanceof LockNotAcquiredException busy && !begun.get()
+					&& PlannedLock.skips(locks, busy));
 	}
 
 }

@@ -13,6 +13,7 @@ import org.lockspring.LockMode;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.core.CallLimits;
 import org.lockspring.core.HandOverLimits;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
@@ -79,7 +80,8 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 				new HandOverLimits(properties.handOver().enabled(), properties.handOver().maxConsecutive(),
 						properties.handOver().maxTime()),
 				properties.efficiency().onUnavailable(),
-				firstText(properties.instanceName(), LockSettings.defaultInstance(firstText(application, namespace))));
+				firstText(properties.instanceName(), LockSettings.defaultInstance(firstText(application, namespace))),
+				new CallLimits(properties.limits().maxKeys(), properties.limits().maxKeyLength()));
 	}
 
 	private static String firstText(@Nullable String... texts) {

@@ -52,6 +52,7 @@ import org.springframework.util.StringUtils;
  * @param etcd Settings of the backend 'etcd'.
  * @param zookeeper Settings of the backend 'zookeeper'.
  * @param shedlock Settings of the locks for ShedLock.
+ * @param limits Limits of one call.
  * @since 0.1.0
  */
 @ConfigurationProperties("lock")
@@ -61,8 +62,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 		@DefaultValue Efficiency efficiency, @DefaultValue Correctness correctness,
 		@DefaultValue Assumptions assumptions, @DefaultValue Annotation annotation, @DefaultValue Fencing fencing,
 		@DefaultValue Once once, @DefaultValue Redis redis, @DefaultValue Redlock redlock, @DefaultValue Jdbc jdbc,
-		@DefaultValue Etcd etcd, @DefaultValue ZooKeeper zookeeper,
-		@DefaultValue ShedLock shedlock) implements AopInfrastructureBean {
+		@DefaultValue Etcd etcd, @DefaultValue ZooKeeper zookeeper, @DefaultValue ShedLock shedlock,
+		@DefaultValue Limits limits) implements AopInfrastructureBean {
 
 	/** Create the properties. */
 	@ConstructorBinding
@@ -80,6 +81,20 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 				defaults(Assumptions.class), defaults(Annotation.class), defaults(Fencing.class), defaults(Once.class),
 				redis, defaults(Redlock.class), defaults(Jdbc.class), defaults(Etcd.class), defaults(ZooKeeper.class),
 				defaults(ShedLock.class));
+	}
+
+	/**
+	 * Create the properties, with the default limits.
+	 * @deprecated in favor of the canonical constructor
+	 */
+	@Deprecated(since = "0.1.0")
+	public LockProperties(boolean enabled, @Nullable String namespace, @Nullable String instanceName, Duration ttl,
+			Duration waitTime, OnLoss onLoss, Renewal renewal, HandOver handOver, Efficiency efficiency,
+			Correctness correctness, Assumptions assumptions, Annotation annotation, Fencing fencing, Once once,
+			Redis redis, Redlock redlock, Jdbc jdbc, Etcd etcd, ZooKeeper zookeeper, ShedLock shedlock) {
+		this(enabled, namespace, instanceName, ttl, waitTime, onLoss, renewal, handOver, efficiency, correctness,
+				assumptions, annotation, fencing, once, redis, redlock, jdbc, etcd, zookeeper, shedlock,
+				defaults(Limits.class));
 	}
 
 	private static <T> T defaults(Class<T> type) {
@@ -107,6 +122,16 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 */
 	public record HandOver(@DefaultValue("true") boolean enabled, @DefaultValue("1000") int maxConsecutive,
 			@DefaultValue("50ms") Duration maxTime) {
+
+	}
+
+	/**
+	 * Limits of one call.
+	 *
+	 * @param maxKeys Maximum number of locks that one call may request.
+	 * @param maxKeyLength Maximum number of characters in a key.
+	 */
+	public record Limits(@DefaultValue("100000") int maxKeys, @DefaultValue("1000000") int maxKeyLength) {
 
 	}
 

@@ -1,50 +1,35 @@
 package org.lockspring.core;
 
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
- * A thread that waits for its lock. It sends its own requests while it waits: a store may
- * choose the database of the thread's tenant, and a client may block the thread.
+ * A thread that waits for its locks, and runs its tasks meanwhile.
  * <p>
  * The thread parks itself, because threads that pass a lock to each other wake up half as
  * often from a blocking queue.
  */
-final class BlockedCaller implements Executor {
+final class BlockedCaller extends SectionCaller {
 
 	private final Thread thread = Thread.currentThread();
 
-	private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-
-	private volatile boolean gone;
-
-	/**
-	 * Run a task on the waiting thread, or here if that thread does not wait any longer.
-	 */
 	@Override
-	public void execute(Runnable task) {
-		this.tasks.add(task);
-		if (this.gone) {
-			runTasks();
-		}
-		else {
+	void wake() {
+		// The thread itself polls again before it parks
+		if (this.thread != Thread.currentThread()) {
 			LockSupport.unpark(this.thread);
 		}
 	}
 
 	/**
-	 * Wait for an answer, and run all tasks.
+	 * Run the tasks until one of them has finished the work.
 	 * @param cancel called if the thread is interrupted, before the remaining tasks run
 	 * @throws InterruptedException if the thread is interrupted while it waits
 	 */
-	void await(CompletableFuture<?> answer, Runnable cancel) throws InterruptedException {
-		var unused = answer.whenComplete((result, ex) -> LockSupport.unpark(this.thread));
+	void await(BooleanSupplier done, Runnable cancel) throws InterruptedException {
 		try {
 			runTasks();
-			while (!answer.isDone()) {
+			while (!done.getAsBoolean()) {
 				LockSupport.park(this);
 				if (Thread.interrupted()) {
 					cancel.run();
@@ -54,15 +39,7 @@ final class BlockedCaller implements Executor {
 			}
 		}
 		finally {
-			this.gone = true;
-			// The state machine waits for the answers to the remaining requests
-			runTasks();
-		}
-	}
-
-	private void runTasks() {
-		for (Runnable task = this.tasks.poll(); task != null; task = this.tasks.poll()) {
-			task.run();
+			leave();
 		}
 	}
 

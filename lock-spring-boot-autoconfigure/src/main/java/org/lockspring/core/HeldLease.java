@@ -1,63 +1,51 @@
 package org.lockspring.core;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
-import org.lockspring.LockHolder;
+import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
-import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 
 /**
- * One acquisition, from the request until the release. {@link LockLine} decides what
+ * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; this class tells the application. Calls that enter the lock again share
  * the lease. The last one to leave releases the lock.
  */
-final class HeldLease implements ManagedLease, LockLine.Caller {
+final class HeldLease implements ManagedLease, LockLines.Holding {
 
 	private static final Log logger = LogFactory.getLog(HeldLease.class);
 
-	private final LockLines lines;
+	private static final CompletableFuture<Void> DONE = CompletableFuture.allOf();
+
+	private final LockEngine engine;
 
 	private final LockRequest request;
 
 	private final String name;
 
-	private final long deadline;
+	private final LockEntry entry;
 
-	private final Executor requests;
+	private final String thread;
 
-	private final Consumer<LeaseEvent> observer;
+	private final long acquiredAt;
 
-	private final String thread = Thread.currentThread().getName();
-
-	private final CompletableFuture<LockEntry> answer = new CompletableFuture<>();
-
-	private volatile boolean cancelled;
-
-	/** Who held the lock when this caller was refused. */
-	private volatile @Nullable LockHolder holder;
-
-	private volatile long acquiredAt;
+	private volatile @Nullable Consumer<LeaseEvent> observer;
 
 	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
 
@@ -72,6 +60,11 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	private volatile boolean handedOut;
 
+	/**
+	 * Whether code of the application has run under the lease, so that minHold counts.
+	 */
+	private volatile boolean used;
+
 	private final AtomicLong tokenUses = new AtomicLong();
 
 	/** Whether a resource has refused the fencing token. */
@@ -83,33 +76,44 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	private volatile @Nullable RuntimeException refusal;
 
-	/** The threads in critical sections, once for each section. */
-	private final List<Thread> sections = new ArrayList<>(1);
-
-	private boolean interrupted;
+	/** {@code null} unless a loss interrupts the critical sections. */
+	private final @Nullable SectionThreads threads;
 
 	private final ReentrantLock extending = new ReentrantLock();
 
-	private volatile CompletableFuture<@Nullable Ownership> extension = new CompletableFuture<>();
+	private volatile @Nullable CompletableFuture<@Nullable Ownership> extension;
 
 	/**
-	 * Create the lease of a caller that does not hold the lock yet.
+	 * Create the lease of a caller that has been granted its lock.
 	 * @param request a complete request
-	 * @param deadline when to refuse the caller, on the clock of {@link LockTimer#now()}
-	 * @param requests sends the requests for the lock, which may block
-	 * @param observer receives what happens to the caller and the lease
+	 * @param thread the name of the thread that has asked for the lock
 	 */
-	HeldLease(LockLines lines, LockRequest request, String name, long deadline, Executor requests,
-			Consumer<LeaseEvent> observer) {
-		this.lines = lines;
+	HeldLease(LockEngine engine, LockRequest request, String name, LockEntry entry, String thread, long acquiredAt) {
+		this.engine = engine;
 		this.request = request;
 		this.name = name;
-		this.deadline = deadline;
-		this.requests = requests;
-		this.observer = observer;
+		this.entry = entry;
+		this.thread = thread;
+		this.acquiredAt = acquiredAt;
+		this.threads = (engine.settings().onLoss() == OnLoss.INTERRUPT) ? new SectionThreads() : null;
 	}
 
-	// The caller
+	/** Begin to report the life of the lease. A permit that is not needed has none. */
+	void observe(Consumer<LeaseEvent> observer) {
+		observer.accept(LeaseEvent.ACQUIRED);
+		this.observer = observer;
+		if (this.loss.isDone()) {
+			observer.accept(LeaseEvent.LOST);
+		}
+	}
+
+	@Override
+	public void report(LeaseEvent event) {
+		Consumer<LeaseEvent> current = this.observer;
+		if (current != null) {
+			current.accept(event);
+		}
+	}
 
 	@Override
 	public LockRequest request() {
@@ -117,84 +121,9 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	}
 
 	@Override
-	public long deadline() {
-		return this.deadline;
+	public String thread() {
+		return this.thread;
 	}
-
-	Executor requests() {
-		return this.requests;
-	}
-
-	/**
-	 * Return the answer to the caller: the entry, or the reason why the caller does not
-	 * get the lock. Every caller gets exactly one answer.
-	 */
-	CompletableFuture<LockEntry> answer() {
-		return this.answer;
-	}
-
-	void grant(LockEntry entry) {
-		this.acquiredAt = LockTimer.now();
-		this.observer.accept(LeaseEvent.ACQUIRED);
-		this.answer.complete(entry);
-	}
-
-	/** Note that the caller does not want to wait any longer. */
-	void cancel() {
-		this.cancelled = true;
-	}
-
-	/** Refuse the caller, since another one holds the lock or for a reason. */
-	void refuse(@Nullable Throwable reason, @Nullable LockHolder holder) {
-		this.observer.accept(
-				(reason != null) ? LeaseEvent.UNAVAILABLE : this.cancelled ? LeaseEvent.INTERRUPTED : LeaseEvent.BUSY);
-		this.holder = holder;
-		if (reason != null) {
-			this.answer.completeExceptionally(reason);
-		}
-		else {
-			this.answer.cancel(false);
-		}
-	}
-
-	boolean isGranted() {
-		return this.answer.isDone() && !this.answer.isCompletedExceptionally();
-	}
-
-	/**
-	 * Return this lease if the caller holds the lock. Otherwise, throw an exception that
-	 * shows the stack of the caller, and not that of the answer.
-	 */
-	HeldLease requireGranted() {
-		Throwable reason = this.answer.<@Nullable Throwable>handle((granted, ex) -> ex).join();
-		if (reason == null) {
-			return this;
-		}
-		if (reason instanceof LockUnavailableException unavailable) {
-			throw new LockUnavailableException(String.valueOf(reason.getMessage()), reason, unavailable.isRetryable());
-		}
-		if (reason instanceof Error error) {
-			throw error;
-		}
-		if (!(reason instanceof CancellationException)) {
-			throw (RuntimeException) reason;
-		}
-		String hint = !CurrentLock.isHeld(key()) ? ""
-				: (CurrentLock.lease(key()) instanceof SenderLease)
-						? ". The sender of this request or message holds it, which is enough: do not acquire it again"
-						: ". This thread has acquired the lock itself and has not closed the lease. "
-								+ "Run code that belongs to that lease with CurrentLock.with(lease, ...)";
-		throw new LockNotAcquiredException(
-				"Lock %s was not obtained within %d ms: held %s%s".formatted(description(),
-						Objects.requireNonNull(this.request.waitTime()).toMillis(), by(this.holder), hint),
-				this.holder);
-	}
-
-	static String by(@Nullable LockHolder holder) {
-		return (holder != null) ? "by " + holder : "elsewhere";
-	}
-
-	// The lease
 
 	@Override
 	public String key() {
@@ -219,26 +148,22 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	@Override
 	public @Nullable FencingToken comparedToken() {
-		return entry().fencingToken();
+		return this.entry.fencingToken();
 	}
 
 	@Override
 	public Runnable watchToken(String caller) {
-		return this.lines.unusedTokens().watch(this.request.withCaller(caller), this.tokenUses::get);
-	}
-
-	LockEntry entry() {
-		return this.answer.join();
+		return this.engine.unusedTokens().watch(this.request.withCaller(caller), this.tokenUses::get);
 	}
 
 	@Override
 	public boolean isValid() {
-		return !this.closed && !this.loss.isDone() && this.lines.remaining(this) > 0;
+		return !this.closed && !this.loss.isDone() && this.engine.lines().remaining(this) > 0;
 	}
 
 	@Override
 	public Duration remaining() {
-		return isValid() ? Duration.ofNanos(this.lines.remaining(this)) : Duration.ZERO;
+		return isValid() ? Duration.ofNanos(this.engine.lines().remaining(this)) : Duration.ZERO;
 	}
 
 	@Override
@@ -247,8 +172,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 		this.request.withMinHold(Duration.ZERO).withTtl(ttl).withMinHold((minHold != null) ? minHold : Duration.ZERO);
 		this.extending.lock();
 		try {
-			this.extension = new CompletableFuture<>();
-			Ownership found = isValid() ? LockLines.join(this.lines.extend(this, ttl, minHold)) : null;
+			Ownership found = LockLines.join(requestExtension(ttl, minHold));
 			if (found != null && found != Ownership.HELD) {
 				lose(found, Runnable::run);
 			}
@@ -266,9 +190,31 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 		}
 	}
 
-	/** Return the answer to {@link #extend}; {@code null} if the lease ended before. */
-	CompletableFuture<@Nullable Ownership> extension() {
-		return this.extension;
+	/**
+	 * Ask for another ttl, when no other such request is under way.
+	 * @return the answer of the store; {@code null} if the lease ends before
+	 */
+	CompletableFuture<@Nullable Ownership> requestExtension(Duration ttl, @Nullable Duration minHold) {
+		CompletableFuture<@Nullable Ownership> answer = new CompletableFuture<>();
+		this.extension = answer;
+		if (isValid()) {
+			this.engine.lines().extend(this, ttl, minHold);
+		}
+		if (!isValid()) {
+			answer.complete(null);
+		}
+		return answer;
+	}
+
+	@Override
+	public void extended(@Nullable Ownership found, @Nullable Throwable failure) {
+		CompletableFuture<@Nullable Ownership> answer = this.extension;
+		if (answer != null && failure != null) {
+			answer.completeExceptionally(failure);
+		}
+		else if (answer != null) {
+			answer.complete(found);
+		}
 	}
 
 	// Losing
@@ -281,7 +227,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	@Override
 	public boolean isConfirmed() {
 		try {
-			return LockLines.join(entry().renew(ttl())) == Ownership.HELD;
+			return LockLines.join(this.entry.renew(ttl())) == Ownership.HELD;
 		}
 		catch (RuntimeException ex) {
 			logger.debug("The store does not confirm lock " + description(), ex);
@@ -294,15 +240,11 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 		lose((cause instanceof LockLostException lost) ? lost
 				: new LockLostException("Lock %s was lost: %s".formatted(description(), cause.getMessage()), cause),
 				Runnable::run);
-		var unused = this.lines.leave(this, false);
+		this.engine.lines().leave(this, this.entry, false);
 	}
 
-	/**
-	 * Lose the lease, unless it has been lost before.
-	 * @param found the state of the entry in the store
-	 * @param executor notifies the listeners, which may block
-	 */
-	void lose(Ownership found, Executor executor) {
+	@Override
+	public void lose(Ownership found, Executor executor) {
 		if (!this.loss.isDone()) {
 			this.unexplained = found == Ownership.HELD;
 			lose(lost(found), executor);
@@ -311,20 +253,28 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 
 	private void lose(LockLostException lost, Executor executor) {
 		if (this.loss.complete(lost)) {
-			this.extension.complete(null);
-			this.observer.accept((this.stale || lost.getCause() instanceof StaleFencingTokenException)
-					? LeaseEvent.STALE : LeaseEvent.LOST);
-			if (this.lines.settings().onLoss() == OnLoss.INTERRUPT) {
-				interrupt();
+			extended(null, null);
+			report((this.stale || lost.getCause() instanceof StaleFencingTokenException) ? LeaseEvent.STALE
+					: LeaseEvent.LOST);
+			if (this.threads != null) {
+				this.threads.interrupt();
 			}
-			LockLostEvent event = new LockLostEvent(key(), this.name, mode(), comparedToken(), this.request.caller(),
-					lost);
-			executor.execute(() -> this.lines.publish(event));
+			executor.execute(() -> publish(lost));
+		}
+	}
+
+	private void publish(LockLostException lost) {
+		try {
+			this.engine.losses()
+				.accept(new LockLostEvent(key(), this.name, mode(), comparedToken(), this.request.caller(), lost));
+		}
+		catch (RuntimeException | Error ex) {
+			logger.warn("A listener failed on the loss of lock " + LockRequest.describe(key()), ex);
 		}
 	}
 
 	private LockLostException lost(Ownership found) {
-		long heldMillis = Duration.ofNanos(LockTimer.now() - this.acquiredAt).toMillis();
+		long heldMillis = Duration.ofNanos(this.engine.scheduler().now() - this.acquiredAt).toMillis();
 		String what = switch (found) {
 			case TAKEN -> "it ended and another holder has it now";
 			case EXPIRED -> "its entry expired or was removed from the store";
@@ -370,55 +320,44 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	@Override
 	public void entering() {
 		if (!isBound()) {
-			this.lines.participants().forEach((participant) -> participant.entering(this));
+			this.engine.participants().forEach((participant) -> participant.entering(this));
 		}
 	}
 
 	@Override
 	public void left() {
 		if (!isBound()) {
-			this.lines.participants().forEach((participant) -> participant.leaving(this));
+			this.engine.participants().forEach((participant) -> participant.leaving(this));
 		}
 	}
 
 	/** Return whether the thread has this lease or a handle of it. */
 	private boolean isBound() {
-		return CurrentLock.leases(key())
-			.stream()
-			.anyMatch((bound) -> bound instanceof ManagedLease managed && equals(managed.acquisition()));
+		for (LockLease bound : CurrentLock.leases(key())) {
+			if (bound instanceof ManagedLease managed && equals(managed.acquisition())) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 	/** Bind the lease to this thread until the critical section ends. */
 	CurrentLock.Scope beginSection() {
 		CurrentLock.Scope binding = CurrentLock.bind(this);
-		synchronized (this) {
-			this.sections.add(Thread.currentThread());
-			if (this.loss.isDone() && this.lines.settings().onLoss() == OnLoss.INTERRUPT) {
-				// The lease was lost before there was a thread to interrupt
-				interrupt();
-			}
+		SectionThreads interrupted = this.threads;
+		if (interrupted == null) {
+			return binding;
 		}
+		interrupted.begin();
 		return () -> {
 			binding.close();
-			endSection();
+			interrupted.end();
 		};
 	}
 
-	/**
-	 * An interrupt that the outermost section of a thread did not notice was not meant
-	 * for the code that follows it.
-	 */
-	private synchronized void endSection() {
-		Thread current = Thread.currentThread();
-		this.sections.remove(current);
-		if (this.interrupted && !this.sections.contains(current)) {
-			Thread.interrupted();
-		}
-	}
-
-	private synchronized void interrupt() {
-		this.interrupted = !this.sections.isEmpty();
-		this.sections.forEach(Thread::interrupt);
+	/** Note that code of the application runs under the lease. */
+	void use() {
+		this.used = true;
 	}
 
 	/** Note the failure of the critical section. */
@@ -426,10 +365,6 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 		if (failure instanceof StaleFencingTokenException) {
 			this.stale = true;
 		}
-	}
-
-	Consumer<LeaseEvent> observer() {
-		return this.observer;
 	}
 
 	// Re-entry and release
@@ -441,7 +376,7 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	boolean reenter() {
 		boolean entered = this.holders.getAndUpdate((count) -> (count > 0) ? count + 1 : count) > 0;
 		if (entered) {
-			this.lines.reenter(this);
+			this.engine.lines().extend(this, null, null);
 		}
 		return entered;
 	}
@@ -449,14 +384,15 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	/** Let the lease belong to the code that has it, and not to the acquiring thread. */
 	HeldLease handOut() {
 		this.handedOut = true;
+		use();
 		return this;
 	}
 
 	/**
 	 * Return whether the lease was acquired there: equal keys elsewhere are other locks.
 	 */
-	boolean isOf(LockLines lines) {
-		return this.lines.equals(lines);
+	boolean isOf(LockEngine engine) {
+		return this.engine.lines().equals(engine.lines());
 	}
 
 	boolean isHandedOut() {
@@ -476,28 +412,35 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 			lose(ex);
 		}
 		boolean last = this.holders.getAndUpdate((count) -> (count > 1) ? count - 1 : count) == 1;
-		return (last && !isKept()) ? leave(true) : reportedLoss();
+		if (last && !isKept()) {
+			drop().join();
+		}
+		return reportedLoss();
 	}
 
 	private boolean isKept() {
-		return this.lines.participants().stream().anyMatch((participant) -> participant.keep(this, () -> {
-			LockLostException lost = leave(true);
-			if (lost != null) {
-				logger.warn(lost.getMessage());
+		for (LeaseParticipant participant : this.engine.participants()) {
+			if (participant.keep(this, this::endKeeping)) {
+				return true;
 			}
-		}));
+		}
+		return false;
+	}
+
+	private void endKeeping() {
+		drop().join();
+		LockLostException lost = reportedLoss();
+		if (lost != null) {
+			logger.warn(lost.getMessage());
+		}
 	}
 
 	/**
-	 * Leave the lease. The last holder releases the lock.
-	 * @param used whether a critical section ran, so that {@code minHold} counts
-	 * @return the loss to report to this holder; {@code null} if there is none
+	 * Leave the lease without asking the participants. The last holder releases the lock.
+	 * @return completes normally when the caller can go on
 	 */
-	@Nullable LockLostException leave(boolean used) {
-		if (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) {
-			release(used);
-		}
-		return reportedLoss();
+	CompletableFuture<Void> drop() {
+		return (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) ? releaseLock() : DONE;
 	}
 
 	private @Nullable LockLostException reportedLoss() {
@@ -512,57 +455,42 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	@Override
 	public void close() {
 		if (this.holders.compareAndSet(1, 0)) {
-			release(true);
+			releaseLock().join();
 		}
 	}
 
-	/** End the lease although its critical section still runs. */
-	void end() {
-		lose(new LockLostException(
-				("Lock %s was lost: the application stopped before the critical section ended. Let it "
-						+ "end earlier, or extend spring.lifecycle.timeout-per-shutdown-phase")
-					.formatted(description())));
-		logger.warn(this.loss.join().getMessage());
-	}
-
-	boolean isClosed() {
+	@Override
+	public boolean isClosed() {
 		return this.closed;
 	}
 
 	/**
-	 * Release the lock. In CORRECTNESS, the thread waits for the answer, which may reveal
+	 * Release the lock. In CORRECTNESS, the caller waits for the answer, which may reveal
 	 * that the lock was lost, unless a guard has vouched for the critical section.
 	 */
-	private void release(boolean used) {
+	private CompletableFuture<Void> releaseLock() {
 		// Clients give up the requests of an interrupted thread
 		boolean interrupt = Thread.interrupted();
-		this.lines.beginRelease();
+		boolean backlog = this.engine.lines().beginRelease();
 		try {
 			this.closed = true;
-			if (used && mode() == LockMode.CORRECTNESS && !this.loss.isDone()) {
-				reportToken();
+			reportToken();
+			extended(null, null);
+			LockLines.Departure departure = this.engine.lines().leave(this, this.entry, this.used);
+			if (departure.late()) {
+				lose(Ownership.HELD, Runnable::run);
 			}
-			this.extension.complete(null);
-			this.extension = new CompletableFuture<>();
-			CompletableFuture<Ownership> answer = this.lines.leave(this, used).toCompletableFuture();
-			if (this.unexplained) {
-				explainLoss();
+			if (departure.handedOver()) {
+				report(LeaseEvent.HANDED_OVER);
 			}
-			if ((mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone()) {
-				released(answer);
-			}
-			else {
-				this.lines.beginRelease();
-				var unused = answer.whenComplete((found, ex) -> {
-					if (released(answer)) {
-						logger.warn(this.loss.join().getMessage());
-					}
-					this.lines.endRelease();
-				});
-			}
+			CompletableFuture<Void> explained = this.unexplained ? explainLoss() : DONE;
+			CompletableFuture<Ownership> answer = departure.answer();
+			boolean awaited = (mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone() || backlog;
+			CompletableFuture<Void> ended = whenAnswered(answer, (found, ex) -> released(found, ex, awaited));
+			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);
 		}
 		finally {
-			this.lines.endRelease();
+			this.engine.lines().endRelease();
 			if (interrupt) {
 				Thread.currentThread().interrupt();
 			}
@@ -570,9 +498,9 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	}
 
 	private void reportToken() {
-		if (this.tokenUses.get() == 0) {
-			this.observer.accept(LeaseEvent.TOKEN_UNUSED);
-			this.lines.unusedTokens().report(this.request);
+		if (this.used && mode() == LockMode.CORRECTNESS && !this.loss.isDone() && this.tokenUses.get() == 0) {
+			report(LeaseEvent.TOKEN_UNUSED);
+			this.engine.unusedTokens().report(this.request);
 		}
 	}
 
@@ -580,40 +508,61 @@ final class HeldLease implements ManagedLease, LockLine.Caller {
 	 * Ask the store whether another holder has the lock that this one has lost. If there
 	 * is no entry, the lock may have been released by now, which explains nothing.
 	 */
-	private void explainLoss() {
-		try {
-			Ownership found = LockLines.join(entry().release());
+	private CompletableFuture<Void> explainLoss() {
+		return whenAnswered(LockLines.call(this.entry::release).toCompletableFuture(), (found, ex) -> {
+			if (ex != null) {
+				logger.debug("The loss of lock " + description() + " cannot be explained", ex);
+			}
 			this.explanation = (found == Ownership.TAKEN) ? lost(found) : null;
-		}
-		catch (RuntimeException ex) {
-			logger.debug("The loss of lock " + description() + " cannot be explained", ex);
-		}
+		});
 	}
 
-	/** Return whether the answer to the release reveals that the lock had been lost. */
-	private boolean released(CompletableFuture<Ownership> answer) {
-		try {
-			Ownership found = LockLines.join(answer);
-			if (found != Ownership.HELD && !this.loss.isDone()) {
-				lose(found, Runnable::run);
-				return true;
-			}
-		}
-		catch (RuntimeException ex) {
+	/**
+	 * Handle the answer to a release. Bad news is logged and published, which must not
+	 * happen on a thread of the store's client.
+	 */
+	private CompletableFuture<Void> whenAnswered(CompletableFuture<Ownership> answer,
+			BiConsumer<@Nullable Ownership, @Nullable Throwable> handler) {
+		boolean here = answer.isDone();
+		CompletableFuture<Void> handled = new CompletableFuture<>();
+		this.engine.lines().beginRelease();
+		var unused = answer.whenComplete((found, ex) -> {
+			Executor executor = (here || found == Ownership.HELD) ? Runnable::run : this.engine.scheduler();
+			executor.execute(() -> {
+				try {
+					handler.accept(found, (ex != null) ? LockLines.cause(ex) : null);
+				}
+				finally {
+					this.engine.lines().endRelease();
+					handled.complete(null);
+				}
+			});
+		});
+		return handled;
+	}
+
+	/**
+	 * Report the answer to the release, which may reveal that the lock had been lost.
+	 * @param awaited whether the caller reports such a loss
+	 */
+	private void released(@Nullable Ownership found, @Nullable Throwable failure, boolean awaited) {
+		if (failure != null) {
 			logger
 				.warn("Lock %s could not be released yet. It is free when the store answers again, or after its ttl: %s"
-					.formatted(description(), ex.getMessage()));
+					.formatted(description(), failure.getMessage()));
 		}
-		this.observer.accept(this.stale ? LeaseEvent.STALE : LeaseEvent.RELEASED);
-		return false;
+		else if (found != null && found != Ownership.HELD && !this.loss.isDone()) {
+			lose(found, Runnable::run);
+			if (!awaited) {
+				logger.warn(this.loss.join().getMessage());
+			}
+			return;
+		}
+		report(this.stale ? LeaseEvent.STALE : LeaseEvent.RELEASED);
 	}
 
 	private String description() {
 		return this.request.description();
-	}
-
-	String thread() {
-		return this.thread;
 	}
 
 }

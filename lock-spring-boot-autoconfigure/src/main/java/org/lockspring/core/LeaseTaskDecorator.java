@@ -2,6 +2,8 @@ package org.lockspring.core;
 
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -61,13 +63,11 @@ public final class LeaseTaskDecorator implements TaskDecorator {
 	}
 
 	private static void run(Runnable task, List<ManagedLease> innermostFirst) {
-		if (innermostFirst.isEmpty()) {
+		List<ManagedLease> outermostFirst = new ArrayList<>(innermostFirst);
+		Collections.reverse(outermostFirst);
+		try (NestedScopes scopes = new NestedScopes()) {
+			scopes.open(outermostFirst, CurrentLock::attach);
 			task.run();
-			return;
-		}
-		int outermost = innermostFirst.size() - 1;
-		try (CurrentLock.Scope scope = CurrentLock.attach(innermostFirst.get(outermost))) {
-			run(task, innermostFirst.subList(0, outermost));
 		}
 	}
 

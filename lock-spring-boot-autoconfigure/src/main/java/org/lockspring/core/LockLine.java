@@ -36,7 +36,7 @@ import org.lockspring.core.LockLine.Effect.Renew;
  * diagram in {@code docs/lifecycle.md} shows the {@linkplain State states}. All times are
  * nanoseconds of one monotonic clock that starts near zero.
  */
-final class LockLine {
+class LockLine {
 
 	private static final long NEVER = Long.MAX_VALUE;
 
@@ -156,7 +156,23 @@ final class LockLine {
 	 */
 	List<Effect> on(Event event, long now) {
 		this.now = now;
-		this.effects = new ArrayList<>(2);
+		List<Effect> decided = new ArrayList<>(2);
+		this.effects = decided;
+		try {
+			handle(event);
+			this.next = findNext();
+		}
+		catch (RuntimeException | Error ex) {
+			abandon(ex);
+			this.next = findNext();
+		}
+		this.used = this.state == State.ASKING || this.state == State.HELD || !this.queue.isEmpty() || hasSentRelease();
+		// The effects refer to callers, which a held lock must not keep in memory
+		this.effects = List.of();
+		return decided;
+	}
+
+	private void handle(Event event) {
 		if (event instanceof Event.Enter enter) {
 			this.queue.add(enter.caller());
 			this.earliestDeadline = Math.min(this.earliestDeadline, enter.caller().deadline());
@@ -186,9 +202,30 @@ final class LockLine {
 		}
 		advance(event instanceof Event.Tick);
 		reportLongWait();
-		this.next = findNext();
-		this.used = this.state == State.ASKING || this.state == State.HELD || !this.queue.isEmpty() || hasSentRelease();
-		return this.effects;
+	}
+
+	/**
+	 * Start over after an event has failed halfway. Nothing else would answer the callers
+	 * or release the entries.
+	 */
+	private void abandon(Throwable failure) {
+		this.effects.replaceAll((effect) -> (effect instanceof Effect.Grant grant)
+				? new Effect.Refuse(grant.caller(), failure, null) : effect);
+		this.queue.forEach((caller) -> this.effects.add(new Effect.Refuse(caller, failure, null)));
+		this.queue.clear();
+		this.earliestDeadline = NEVER;
+		Hold held = this.hold;
+		this.hold = null;
+		if (held != null) {
+			this.effects.add(new Effect.Abandon(held.caller(), failure));
+			release(held.attempt(), held.entry());
+		}
+		if (this.asked != null) {
+			release(this.asked.attempt(), null);
+			releaseReplaced(this.asked.replaced());
+		}
+		free();
+		listen();
 	}
 
 	/**
@@ -197,12 +234,12 @@ final class LockLine {
 	 * the thread sends a {@link Event.Tick} and asks again: only an event ends a lease.
 	 * Otherwise, the answer to a renewal could make it valid again.
 	 */
-	long remaining(Caller caller, long now) {
+	long remaining(Holder caller, long now) {
 		Hold held = this.hold;
 		return (held != null && held.caller().equals(caller)) ? Math.max(0, held.remaining(now)) : 0;
 	}
 
-	@Nullable Caller holder() {
+	@Nullable Holder holder() {
 		Hold held = this.hold;
 		return (held != null) ? held.caller() : null;
 	}
@@ -341,9 +378,7 @@ final class LockLine {
 	}
 
 	private void unavailable(Acquire request, @Nullable Throwable reason) {
-		if (request.replaced() != null) {
-			release(request.replaced().attempt(), request.replaced().entry());
-		}
+		releaseReplaced(request.replaced());
 		if (reason instanceof LockUnavailableException unavailable && unavailable.isRetryable()) {
 			pause(unavailable);
 			return;
@@ -351,6 +386,12 @@ final class LockLine {
 		free();
 		if (this.queue.remove(request.caller())) {
 			this.effects.add(new Effect.Refuse(request.caller(), reason, null));
+		}
+	}
+
+	private void releaseReplaced(@Nullable Hold replaced) {
+		if (replaced != null) {
+			release(replaced.attempt(), replaced.entry());
 		}
 	}
 
@@ -386,7 +427,9 @@ final class LockLine {
 
 	/** Let the first caller in the queue hold an entry. */
 	private void hold(LockAttempt attempt, LockEntry entry, long sentAt, long end) {
-		Caller caller = this.queue.remove();
+		Caller caller = this.queue.element();
+		this.hold = new Hold(caller.hold(entry, this.now), attempt, entry, caller.ttl(), this.now, end);
+		this.effects.add(new Effect.Grant(this.queue.remove(), entry));
 		this.asked = null;
 		this.answered = true;
 		this.failure = null;
@@ -397,14 +440,12 @@ final class LockLine {
 		this.confirmed = 0;
 		this.shortestLost = null;
 		this.extension = null;
-		this.hold = new Hold(caller, attempt, entry, caller.ttl(), this.now, end);
 		this.renewUntil = this.now + caller.maxHold().toNanos();
 		this.minHoldEnd = this.now + caller.request().minHold().toNanos();
 		planRenewal(sentAt, caller.ttl());
-		this.effects.add(new Effect.Grant(caller, entry));
 	}
 
-	private void leave(Caller caller, boolean used) {
+	private void leave(Holder caller, boolean used) {
 		Hold held = this.hold;
 		if (held == null || !held.caller().equals(caller)) {
 			// The thread that noticed the loss may not have reported it yet
@@ -415,14 +456,15 @@ final class LockLine {
 			lose(held, Ownership.HELD);
 			return;
 		}
-		this.hold = null;
 		long keepUntil = used ? this.minHoldEnd : 0;
 		if (keepUntil > this.now) {
+			this.hold = null;
 			keep(held, keepUntil);
 			free();
 		}
 		else if (this.renewals > 0 || this.shortestLost != null || !handOver(held)) {
 			// A renewal that is under way could change the ttl of the next holder
+			this.hold = null;
 			release(held.attempt(), held.entry());
 			free();
 			if (!this.queue.isEmpty() && this.fairness.isExhausted(this.now)) {
@@ -445,10 +487,11 @@ final class LockLine {
 	 * Let the store keep an entry until its release. If the process ends before, the
 	 * entry expires soon after.
 	 */
-	private void prolong(Caller caller, LockEntry entry, Removal removal) {
+	private void prolong(Holder caller, LockEntry entry, Removal removal) {
 		long left = removal.retryAt - this.now;
 		Duration ttl = Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN);
 		removal.kept = new Renew(caller, removal.attempt, entry, ttl, true);
+		removal.prolonging.add(removal.kept);
 		this.effects.add(removal.kept);
 	}
 
@@ -458,6 +501,7 @@ final class LockLine {
 	 */
 	private void prolongAgain(Renew earlier) {
 		for (Removal removal : this.removals) {
+			removal.prolonging.remove(earlier);
 			if (removal.attempt.equals(earlier.attempt()) && removal.kept != null && !removal.kept.equals(earlier)
 					&& this.now < removal.retryAt) {
 				prolong(earlier.caller(), earlier.entry(), removal);
@@ -478,6 +522,7 @@ final class LockLine {
 		}
 		if (held.attempt().mode() == LockMode.CORRECTNESS && first.request().mode() == LockMode.CORRECTNESS) {
 			ask(first, held);
+			this.hold = null;
 		}
 		else if (suits(first, held.attempt(), held.entry(), held.end())) {
 			hold(held.attempt(), held.entry(), held.end() - validity(held.ttl()), held.end());
@@ -667,7 +712,7 @@ final class LockLine {
 			ask(this.queue.element(), null);
 		}
 		for (Removal removal : this.removals) {
-			if (!removal.sent && this.now >= removal.retryAt) {
+			if (this.now >= removal.dueAt()) {
 				removal.sent = true;
 				removal.sentAt = this.now;
 				removal.kept = null;
@@ -750,7 +795,7 @@ final class LockLine {
 			time = Math.min(time, retryTime());
 		}
 		for (Removal removal : this.removals) {
-			time = removal.sent ? time : Math.min(time, removal.retryAt);
+			time = Math.min(time, removal.dueAt());
 		}
 		return time;
 	}
@@ -774,14 +819,11 @@ final class LockLine {
 
 	}
 
-	/** A caller that wants the lock, waits for it, or holds it. */
-	interface Caller {
+	/** A caller from its grant on. */
+	interface Holder {
 
 		/** Return the request, with a ttl. */
 		LockRequest request();
-
-		/** Return when to refuse the caller if the lock is busy. */
-		long deadline();
 
 		default Duration ttl() {
 			return Objects.requireNonNull(request().ttl());
@@ -792,9 +834,25 @@ final class LockLine {
 			return Objects.requireNonNull(request().maxHold());
 		}
 
+	}
+
+	/** A caller that waits for the lock. */
+	interface Caller extends Holder {
+
+		/** Return when to refuse the caller if the lock is busy. */
+		long deadline();
+
 		/** Return when the caller began to wait. */
 		default long since() {
 			return deadline() - Objects.requireNonNull(request().waitTime()).toNanos();
+		}
+
+		/**
+		 * Return what stands for this caller from its grant on. It exists before any
+		 * thread can report the loss of its lease.
+		 */
+		default Holder hold(LockEntry entry, long now) {
+			return this;
 		}
 
 	}
@@ -813,11 +871,11 @@ final class LockLine {
 		/**
 		 * The holder has ended. The lock is not kept if its critical section never ran.
 		 */
-		record Leave(Caller caller, boolean used) implements Event {
+		record Leave(Holder caller, boolean used) implements Event {
 		}
 
 		/** The holder is alive, and may want another ttl and minHold. */
-		record Extend(Caller caller, @Nullable Duration ttl, @Nullable Duration minHold) implements Event {
+		record Extend(Holder caller, @Nullable Duration ttl, @Nullable Duration minHold) implements Event {
 		}
 
 		/**
@@ -862,7 +920,7 @@ final class LockLine {
 		}
 
 		/** Renew the entry of a caller. */
-		record Renew(Caller caller, LockAttempt attempt, LockEntry entry, Duration ttl,
+		record Renew(Holder caller, LockAttempt attempt, LockEntry entry, Duration ttl,
 				boolean extension) implements Effect {
 		}
 
@@ -886,11 +944,15 @@ final class LockLine {
 		}
 
 		/** Tell the holder that its lease has ended. */
-		record Lose(Caller caller, Ownership found) implements Effect {
+		record Lose(Holder caller, Ownership found) implements Effect {
+		}
+
+		/** Tell the holder that an error of this process has ended its lease. */
+		record Abandon(Holder caller, Throwable failure) implements Effect {
 		}
 
 		/** Report that a lease reached its maximum hold. */
-		record StopRenewing(Caller caller) implements Effect {
+		record StopRenewing(Holder caller) implements Effect {
 		}
 
 		/** Listen for releases by other processes. */
@@ -920,7 +982,7 @@ final class LockLine {
 	 * @param since when the caller began to hold it
 	 * @param end when the entry ends unless it is renewed
 	 */
-	record Hold(Caller caller, LockAttempt attempt, LockEntry entry, Duration ttl, long since, long end) {
+	record Hold(Holder caller, LockAttempt attempt, LockEntry entry, Duration ttl, long since, long end) {
 
 		long remaining(long now) {
 			return Math.min(this.end - now, this.entry.sessionNanos());
@@ -954,11 +1016,22 @@ final class LockLine {
 		/** The latest request to keep the entry until its release. */
 		private @Nullable Renew kept;
 
+		/** Such requests without an answer. */
+		private final List<Renew> prolonging = new ArrayList<>(0);
+
 		Removal(LockAttempt attempt, @Nullable LockEntry entry, long since) {
 			this.attempt = attempt;
 			this.entry = entry;
 			this.since = since;
 			this.sentAt = since;
+		}
+
+		/**
+		 * Return when to send the release. If it overtook a request to keep the entry,
+		 * the answer to that would tell the holder that it had lost the lock.
+		 */
+		long dueAt() {
+			return (this.sent || !this.prolonging.isEmpty()) ? NEVER : this.retryAt;
 		}
 
 		boolean isDoneAfter(@Nullable Boolean gone, long now) {

@@ -6,7 +6,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -14,17 +13,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockHolder;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
@@ -35,6 +33,7 @@ import org.lockspring.core.LockLine.Effect;
 import org.lockspring.core.LockLine.Event;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StoredOwner;
+import org.springframework.core.log.LogMessage;
 
 /**
  * Keeps the {@link LockLine} of each lock that this process holds or wants, and carries
@@ -45,193 +44,122 @@ final class LockLines implements AutoCloseable {
 
 	private static final Log logger = LogFactory.getLog(LockLines.class);
 
-	/** While a store is down, the entries of further locks are left to their ttl. */
+	/**
+	 * With more unanswered releases, callers wait for theirs. While a store is down, the
+	 * entries of further locks are left to their ttl.
+	 */
 	private static final int MAX_PENDING_RELEASES = 10_000;
+
+	private static final CompletableFuture<Ownership> STILL_HELD = CompletableFuture.completedFuture(Ownership.HELD);
 
 	private final ConcurrentMap<String, LockLine> lines = new ConcurrentHashMap<>();
 
 	private final LockBackends backends;
 
-	private final LockSettings settings;
-
-	private final List<LeaseParticipant> participants;
-
 	private final StoredNames names;
 
-	private final LockLine.Rules rules;
+	private final Function<String, LockLine> factory;
 
-	private final Executor requests;
+	private final LockScheduler scheduler;
 
 	private final Executor renewals;
 
-	private final Consumer<LockLostEvent> losses;
-
 	private final LockTimer timer;
-
-	private final UnusedTokens unusedTokens = new UnusedTokens();
 
 	private final AtomicInteger releasing = new AtomicInteger();
 
 	/**
 	 * Create an instance without lines.
-	 * @param participants take part in the life of each lease
-	 * @param requests sends requests that no caller waits for, and notifies of losses
+	 * @param factory creates the line of a name
+	 * @param scheduler also sends the requests that no caller waits for
 	 * @param renewals sends renewals
-	 * @param losses notified of every lease that is lost
 	 */
-	LockLines(LockBackends backends, LockSettings settings, List<LeaseParticipant> participants, Executor requests,
-			Executor renewals, Consumer<LockLostEvent> losses) {
+	LockLines(LockBackends backends, StoredNames names, Function<String, LockLine> factory, LockScheduler scheduler,
+			Executor renewals) {
 		this.backends = backends;
-		this.settings = settings;
-		this.participants = participants;
-		this.names = new StoredNames(settings.namespace());
-		this.rules = new LockLine.Rules(settings.handOver(), new Owners(settings.instance()),
-				() -> ThreadLocalRandom.current().nextDouble());
-		this.requests = requests;
-		this.timer = new LockTimer(requests, this::tick);
+		this.names = names;
+		this.factory = factory;
+		this.scheduler = scheduler;
+		this.timer = new LockTimer(scheduler, this::tick);
 		this.renewals = renewals;
-		this.losses = losses;
 	}
 
-	LockSettings settings() {
-		return this.settings;
-	}
-
-	List<LeaseParticipant> participants() {
-		return this.participants;
+	LockBackends backends() {
+		return this.backends;
 	}
 
 	// What callers do
 
 	/**
-	 * Acquire a lock, and block the thread until there is an answer.
-	 * @param request a complete request
-	 * @return a lease that is valid
-	 */
-	HeldLease acquire(LockRequest request) {
-		BlockedCaller caller = new BlockedCaller();
-		HeldLease lease = enter(request, caller, observe(request));
-		await(lease.answer(), caller, request, List.of(lease));
-		return lease.requireGranted();
-	}
-
-	/**
-	 * Block the thread until there is an answer.
-	 * @param leases what the caller has asked for, to cancel if the thread is interrupted
-	 */
-	void await(CompletableFuture<?> answer, BlockedCaller caller, LockRequest request, List<HeldLease> leases) {
-		try {
-			caller.await(answer, () -> leases.forEach(this::cancel));
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-			throw new LockNotAcquiredException("Interrupted while waiting for lock " + request.description(), ex);
-		}
-	}
-
-	/**
-	 * Let the participants prepare to observe a caller, on its own thread.
-	 * @return receives the events of the caller and its lease
-	 */
-	Consumer<LeaseEvent> observe(LockRequest request) {
-		return LeaseObservers.observe(this.participants, request, this.backends.require(request.mode()).name());
-	}
-
-	/**
-	 * Ask for a lock.
-	 * @param request a complete request
-	 * @param requests sends the caller's requests for the lock
-	 * @param observer receives what happens to the caller and the lease
-	 * @return a lease whose {@linkplain HeldLease#answer() answer} tells whether it is
-	 * held
-	 */
-	HeldLease enter(LockRequest request, Executor requests, Consumer<LeaseEvent> observer) {
-		return enter(request, this.names.of(request.key()), requests, observer);
-	}
-
-	/**
-	 * Ask for one of the {@linkplain #names locks} that can serve a request.
-	 * @param name the full name of the lock
-	 */
-	HeldLease enter(LockRequest request, String name, Executor requests, Consumer<LeaseEvent> observer) {
-		long deadline = LockTimer.now() + Objects.requireNonNull(request.waitTime()).toNanos();
-		HeldLease lease = new HeldLease(this, request, name, deadline, requests, observer);
-		observer.accept(LeaseEvent.WAITING);
-		on(lease.name(), new Event.Enter(lease));
-		return lease;
-	}
-
-	/**
 	 * Return the full names of the locks that can serve a request: one for each permit.
 	 */
 	List<String> names(LockRequest request) {
-		List<String> names = new ArrayList<>(List.of(this.names.of(request.key())));
+		List<String> names = new ArrayList<>(request.permits());
+		names.add(this.names.of(request.key()));
 		for (int i = 2; i <= request.permits(); i++) {
 			names.add(this.names.of(request.key() + "#" + i));
 		}
 		return names;
 	}
 
-	/** Stop waiting. A lock that is granted at this moment is released. */
-	void cancel(HeldLease lease) {
-		lease.cancel();
-		on(lease.name(), new Event.Cancel(lease));
-		var unused = lease.answer().thenAcceptAsync((granted) -> lease.leave(false), this.requests);
+	/** Ask for a lock. The caller gets exactly one answer. */
+	void enter(Waiting caller) {
+		on(caller.name(), new Event.Enter(caller));
+	}
+
+	/** Refuse a caller now, unless it has been answered. */
+	void cancel(Waiting caller) {
+		on(caller.name(), new Event.Cancel(caller));
 	}
 
 	/**
-	 * Leave a lock. The next caller continues it, or it is released.
+	 * Leave a lock. The next caller continues it, or it is released. The holder is not
+	 * called back, and learns everything from the result.
 	 * @param used whether a critical section ran
-	 * @return the state of the entry when it was released
 	 */
-	CompletionStage<Ownership> leave(HeldLease lease, boolean used) {
-		CompletionStage<Ownership> answer = CompletableFuture.completedFuture(Ownership.HELD);
-		for (Effect effect : change(lease.name(), new Event.Leave(lease, used))) {
-			if (effect instanceof Effect.Release release && Objects.equals(release.entry(), lease.entry())) {
+	Departure leave(Holding holder, LockEntry entry, boolean used) {
+		CompletionStage<Ownership> answer = STILL_HELD;
+		boolean late = false;
+		boolean handedOver = false;
+		for (Effect effect : change(holder.name(), new Event.Leave(holder, used))) {
+			if (effect instanceof Effect.Release release && entry.equals(release.entry())) {
 				answer = release(release);
 			}
+			else if (effect instanceof Effect.Renew renew && holder.equals(renew.caller())) {
+				logger.debug(LogMessage.format("Lock %s is kept for another %d ms", renew.attempt().description(),
+						renew.ttl().toMillis()));
+				answer = renew(List.of(renew)).get(0);
+			}
+			else if (effect instanceof Effect.Lose lose && holder.equals(lose.caller())) {
+				late = true;
+			}
 			else {
+				handedOver |= effect instanceof Effect.Grant
+						|| (effect instanceof Effect.Acquire acquire && acquire.replaced() != null);
 				carryOut(effect, Runnable::run);
-				if (effect instanceof Effect.Grant
-						|| (effect instanceof Effect.Acquire acquire && acquire.replaced() != null)) {
-					lease.observer().accept(LeaseEvent.HANDED_OVER);
-				}
-				if (effect instanceof Effect.Renew renew) {
-					logger.debug("Lock %s is kept for another %d ms".formatted(lease.request().description(),
-							renew.ttl().toMillis()));
-					answer = lease.extension().thenApply((found) -> (found != null) ? found : Ownership.HELD);
-				}
 			}
 		}
-		return answer;
+		return new Departure(late, handedOver, answer.toCompletableFuture());
 	}
 
-	UnusedTokens unusedTokens() {
-		return this.unusedTokens;
-	}
-
-	void reenter(HeldLease lease) {
-		on(lease.name(), new Event.Extend(lease, null, null));
-	}
-
-	CompletionStage<@Nullable Ownership> extend(HeldLease lease, Duration ttl, @Nullable Duration minHold) {
-		on(lease.name(), new Event.Extend(lease, ttl, minHold));
-		if (remaining(lease) == 0) {
-			lease.extension().complete(null);
-		}
-		return lease.extension();
+	/**
+	 * Show that a holder is alive.
+	 * @param ttl another ttl, whose result goes to {@link Holding#extended}
+	 */
+	void extend(Holding holder, @Nullable Duration ttl, @Nullable Duration minHold) {
+		on(holder.name(), new Event.Extend(holder, ttl, minHold));
 	}
 
 	/** Return how long a lease is still valid, in nanoseconds. */
-	long remaining(HeldLease lease) {
-		LockLine line = this.lines.get(lease.name());
+	long remaining(Holding holder) {
+		LockLine line = this.lines.get(holder.name());
 		if (line == null) {
 			return 0;
 		}
-		long remaining = line.remaining(lease, LockTimer.now());
-		if (remaining == 0 && lease.equals(line.holder())) {
-			onAnswer(lease.name(), new Event.Tick());
-			return line.remaining(lease, LockTimer.now());
+		long remaining = line.remaining(holder, this.scheduler.now());
+		if (remaining == 0 && holder.equals(line.holder())) {
+			onAnswer(holder.name(), new Event.Tick());
+			return line.remaining(holder, this.scheduler.now());
 		}
 		return remaining;
 	}
@@ -239,48 +167,48 @@ final class LockLines implements AutoCloseable {
 	// What the lines decide
 
 	private void on(String name, Event event) {
-		change(name, event).forEach((effect) -> carryOut(effect, Runnable::run));
+		for (Effect effect : change(name, event)) {
+			carryOut(effect, Runnable::run);
+		}
 	}
 
 	/** Handle an event on a thread that must not be blocked. */
 	private void onAnswer(String name, Event event) {
-		change(name, event).forEach((effect) -> carryOut(effect, this.requests));
+		for (Effect effect : change(name, event)) {
+			carryOut(effect, this.scheduler);
+		}
 	}
 
 	private List<Effect> change(String name, Event event) {
-		List<Effect> effects = new ArrayList<>(2);
-		LockLine line = this.lines.compute(name, (key, present) -> {
-			if (present == null && !(event instanceof Event.Enter || event instanceof Event.Leave)) {
-				return null;
-			}
-			LockLine current = (present != null) ? present : new LockLine(name, this.rules);
-			effects.addAll(current.on(event, LockTimer.now()));
-			return current.isIdle() ? null : current;
-		});
+		Change change = new Change(event);
+		LockLine line = this.lines.compute(name, change);
 		if (line != null) {
 			this.timer.wakeBy(line.next());
 		}
-		return effects;
+		return change.effects;
 	}
 
 	/**
 	 * Carry out an effect.
-	 * @param executor runs what may block the thread
+	 * @param executor runs what may block the thread, as logging does
 	 */
 	private void carryOut(Effect effect, Executor executor) {
 		if (effect instanceof Effect.Acquire acquire) {
 			// The former holder sends the request that replaces its entry
-			Executor sender = (acquire.replaced() != null) ? executor : lease(acquire.caller()).requests();
+			Executor sender = (acquire.replaced() != null) ? executor : ((Waiting) acquire.caller()).requests();
 			sender.execute(() -> acquire(acquire));
 		}
 		else if (effect instanceof Effect.Grant grant) {
-			lease(grant.caller()).grant(grant.entry());
+			((Waiting) grant.caller()).grant();
 		}
 		else if (effect instanceof Effect.Refuse refuse) {
-			lease(refuse.caller()).refuse(refuse.reason(), refuse.holder());
+			((Waiting) refuse.caller()).refuse(refuse.reason(), refuse.holder());
 		}
 		else if (effect instanceof Effect.Lose lose) {
-			lease(lose.caller()).lose(lose.found(), executor);
+			holding(lose.caller()).lose(lose.found(), executor);
+		}
+		else if (effect instanceof Effect.Abandon abandon) {
+			executor.execute(() -> holding(abandon.caller()).lose(new IllegalStateException(abandon.failure())));
 		}
 		else if (effect instanceof Effect.Renew renew) {
 			executor.execute(() -> renew(List.of(renew)));
@@ -289,15 +217,10 @@ final class LockLines implements AutoCloseable {
 			executor.execute(() -> release(release));
 		}
 		else if (effect instanceof Effect.StopRenewing stop) {
-			logger.warn("Lock %s is held for %s by thread '%s' and is not renewed any longer (lock.renewal.max-hold)"
-				.formatted(stop.caller().request().description(), stop.caller().maxHold(),
-						lease(stop.caller()).thread()));
+			executor.execute(() -> reportMaxHold(holding(stop.caller())));
 		}
 		else if (effect instanceof Effect.ReportWait report) {
-			HeldLease waiting = lease(report.caller());
-			logger.warn("Thread '%s' has waited for lock %s for %d s: held %s".formatted(waiting.thread(),
-					waiting.request().description(), Duration.ofNanos(LockTimer.now() - waiting.since()).toSeconds(),
-					HeldLease.by(report.holder())));
+			executor.execute(() -> reportWait((Waiting) report.caller(), report.holder()));
 		}
 		else if (effect instanceof Effect.Listen listen) {
 			executor.execute(() -> listen(listen));
@@ -311,8 +234,23 @@ final class LockLines implements AutoCloseable {
 		}
 	}
 
-	private static HeldLease lease(LockLine.Caller caller) {
-		return (HeldLease) caller;
+	private static Holding holding(LockLine.Holder holder) {
+		return (Holding) holder;
+	}
+
+	private static void reportMaxHold(Holding holder) {
+		logger.warn("Lock %s is held for %s by thread '%s' and is not renewed any longer (lock.renewal.max-hold)"
+			.formatted(holder.request().description(), holder.maxHold(), holder.thread()));
+	}
+
+	private void reportWait(Waiting caller, @Nullable LockHolder holder) {
+		logger.warn("Thread '%s' has waited for lock %s for %d s: held %s".formatted(caller.thread(),
+				caller.request().description(), Duration.ofNanos(this.scheduler.now() - caller.since()).toSeconds(),
+				by(holder)));
+	}
+
+	static String by(@Nullable LockHolder holder) {
+		return (holder != null) ? "by " + holder : "elsewhere";
 	}
 
 	// Requests
@@ -320,12 +258,12 @@ final class LockLines implements AutoCloseable {
 	private void acquire(Effect.Acquire request) {
 		LockAttempt attempt = request.attempt();
 		LockLine.Hold replaced = request.replaced();
-		long sentAt = LockTimer.now();
+		long sentAt = this.scheduler.now();
 		call(() -> {
 			if (replaced != null) {
 				return backend(attempt).handOver(replaced.entry(), attempt);
 			}
-			if (lease(request.caller()).answer().isDone()) {
+			if (!((Waiting) request.caller()).isWaiting()) {
 				throw new CancellationException("The caller has given up");
 			}
 			return backend(attempt).acquire(attempt);
@@ -333,42 +271,46 @@ final class LockLines implements AutoCloseable {
 				new Event.Answered(attempt, answer, (ex != null) ? cause(ex) : null, sentAt)));
 	}
 
-	/** Renew entries of one backend, unless their holders have left in the meantime. */
-	private void renew(List<Effect.Renew> requests) {
+	/**
+	 * Renew entries of one backend, unless their holders have left in the meantime.
+	 * @return the answers to the requests that were sent
+	 */
+	private List<CompletionStage<Ownership>> renew(List<Effect.Renew> requests) {
 		List<Effect.Renew> wanted = requests.stream()
-			.filter((request) -> request.extension() || !lease(request.caller()).isClosed())
+			.filter((request) -> request.extension() || !holding(request.caller()).isClosed())
 			.toList();
 		if (wanted.isEmpty()) {
-			return;
+			return List.of();
 		}
-		long sentAt = LockTimer.now();
+		long sentAt = this.scheduler.now();
+		List<CompletionStage<Ownership>> answers = new ArrayList<>(wanted.size());
 		try {
-			List<CompletionStage<Ownership>> answers = backend(wanted.get(0).attempt()).renewAll(
+			List<CompletionStage<Ownership>> sent = backend(wanted.get(0).attempt()).renewAll(
 					wanted.stream().map((request) -> new LockEntry.Renewal(request.entry(), request.ttl())).toList());
-			for (int i = 0; i < wanted.size(); i++) {
-				Effect.Renew request = wanted.get(i);
-				answers.get(i).whenComplete((found, ex) -> renewed(request, sentAt, found, ex));
+			for (Effect.Renew request : wanted) {
+				answers.add(sent.get(answers.size()).whenComplete((found, ex) -> renewed(request, sentAt, found, ex)));
 			}
 		}
 		catch (RuntimeException | Error ex) {
-			wanted.forEach((request) -> renewed(request, sentAt, null, ex));
+			for (Effect.Renew request : wanted.subList(answers.size(), wanted.size())) {
+				renewed(request, sentAt, null, ex);
+				answers.add(CompletableFuture.failedFuture(ex));
+			}
 		}
+		return answers;
 	}
 
 	private void renewed(Effect.Renew request, long sentAt, @Nullable Ownership found, @Nullable Throwable failure) {
+		Holding holder = holding(request.caller());
 		if (failure != null) {
-			logger.debug("Lock " + request.attempt().description() + " could not be renewed", failure);
+			debug("Lock " + request.attempt().description() + " could not be renewed", failure);
 		}
 		if (!request.extension()) {
-			lease(request.caller()).observer()
-				.accept((found == Ownership.HELD) ? LeaseEvent.RENEWED : LeaseEvent.NOT_RENEWED);
+			holder.report((found == Ownership.HELD) ? LeaseEvent.RENEWED : LeaseEvent.NOT_RENEWED);
 		}
 		onAnswer(request.attempt().name(), new Event.Renewed(request, sentAt, found));
-		if (request.extension() && failure != null) {
-			lease(request.caller()).extension().completeExceptionally(cause(failure));
-		}
-		else if (request.extension()) {
-			lease(request.caller()).extension().complete(found);
+		if (request.extension()) {
+			holder.extended(found, (failure != null) ? cause(failure) : null);
 		}
 	}
 
@@ -385,9 +327,16 @@ final class LockLines implements AutoCloseable {
 	private void released(LockAttempt attempt, @Nullable Boolean gone, @Nullable Throwable failure) {
 		boolean retry = failure != null && this.lines.size() <= MAX_PENDING_RELEASES;
 		if (failure != null) {
-			logger.debug("Lock " + attempt.description() + " could not be released" + (retry ? " yet" : ""), failure);
+			debug("Lock " + attempt.description() + " could not be released" + (retry ? " yet" : ""), failure);
 		}
 		onAnswer(attempt.name(), new Event.Released(attempt, (failure == null) ? gone : retry ? null : Boolean.TRUE));
+	}
+
+	/** Log a failure on a thread that must not be blocked. */
+	private void debug(String message, Throwable failure) {
+		if (logger.isDebugEnabled()) {
+			this.scheduler.execute(() -> logger.debug(message, failure));
+		}
 	}
 
 	private void listen(Effect.Listen request) {
@@ -396,7 +345,7 @@ final class LockLines implements AutoCloseable {
 				.complete(this.backends.require(request.mode())
 					.onRelease(request.name(), () -> onAnswer(request.name(), new Event.Signal())));
 		}
-		catch (RuntimeException ex) {
+		catch (RuntimeException | Error ex) {
 			logger.debug("The releases of lock name " + request.name() + " are not signalled", ex);
 		}
 	}
@@ -405,9 +354,10 @@ final class LockLines implements AutoCloseable {
 		return this.backends.require(attempt.mode());
 	}
 
-	private static <T> CompletionStage<T> call(Supplier<CompletionStage<T>> request) {
+	/** Send a request. The stage reports every failure, also a missing stage. */
+	static <T> CompletionStage<T> call(Supplier<CompletionStage<T>> request) {
 		try {
-			return request.get();
+			return Objects.requireNonNull(request.get(), "The lock backend has returned null instead of a stage");
 		}
 		catch (RuntimeException | Error ex) {
 			return CompletableFuture.failedFuture(ex);
@@ -439,7 +389,7 @@ final class LockLines implements AutoCloseable {
 	 * @return when to do that again
 	 */
 	private long tick() {
-		long now = LockTimer.now();
+		long now = this.scheduler.now();
 		boolean renewing = this.lines.values()
 			.stream()
 			.anyMatch((line) -> line.next() <= now && line.renewFrom() <= now);
@@ -450,11 +400,11 @@ final class LockLines implements AutoCloseable {
 			if (line.next() <= now || (renewing && line.renewFrom() <= now)) {
 				for (Effect effect : change(entry.getKey(), new Event.Tick())) {
 					if (effect instanceof Effect.Renew renew) {
-						lease(renew.caller()).observer().accept(LeaseEvent.RENEWING);
+						holding(renew.caller()).report(LeaseEvent.RENEWING);
 						due.computeIfAbsent(backend(renew.attempt()), (backend) -> new ArrayList<>()).add(renew);
 					}
 					else {
-						carryOut(effect, this.requests);
+						carryOut(effect, this.scheduler);
 					}
 				}
 			}
@@ -474,24 +424,18 @@ final class LockLines implements AutoCloseable {
 			this.renewals.execute(() -> renew(batch));
 		}
 		catch (RuntimeException | Error ex) {
-			batch.forEach((request) -> renewed(request, LockTimer.now(), null, ex));
+			batch.forEach((request) -> renewed(request, this.scheduler.now(), null, ex));
 		}
 	}
 
 	// Shutdown
 
-	void publish(LockLostEvent event) {
-		try {
-			this.losses.accept(event);
-		}
-		catch (RuntimeException | Error ex) {
-			logger.warn("A listener failed on the loss of lock " + LockRequest.describe(event.key()), ex);
-		}
-	}
-
-	/** Begin to release a lease. Connections stay open until {@link #endRelease()}. */
-	void beginRelease() {
-		this.releasing.incrementAndGet();
+	/**
+	 * Begin to release a lease. Connections stay open until {@link #endRelease()}.
+	 * @return whether the store is so far behind that the caller must wait for its answer
+	 */
+	boolean beginRelease() {
+		return this.releasing.incrementAndGet() > MAX_PENDING_RELEASES;
 	}
 
 	void endRelease() {
@@ -503,30 +447,31 @@ final class LockLines implements AutoCloseable {
 		return this.releasing.get() == 0 && this.lines.values().stream().noneMatch(LockLine::isUsed);
 	}
 
-	Set<HeldLease> leases() {
+	List<Holding> holders() {
 		return this.lines.values()
 			.stream()
 			.map(LockLine::holder)
 			.filter(Objects::nonNull)
-			.map(LockLines::lease)
-			.collect(Collectors.toSet());
+			.map(LockLines::holding)
+			.toList();
 	}
 
 	/** Return the locks that callers hold or wait for. */
 	List<LocalLock> locks() {
 		List<LocalLock> locks = new ArrayList<>();
-		long now = LockTimer.now();
+		long now = this.scheduler.now();
 		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
 			LockLine.Hold hold = line.hold();
 			if (hold != null) {
 				FencingToken token = hold.entry().fencingToken();
-				locks.add(new LocalLock(shown(hold.caller(), name), lease(hold.caller()).thread(),
+				locks.add(new LocalLock(shown(hold.caller(), name), holding(hold.caller()).thread(),
 						hold.attempt().owner(), (token != null) ? token.value() : null, millis(now - hold.since()),
 						millis(hold.remaining(now)), line.confirmed(), null));
 			}
 			line.waiting()
-				.forEach((caller) -> locks.add(new LocalLock(shown(caller, name), lease(caller).thread(), null, null,
-						millis(now - caller.since()), millis(caller.deadline() - now), 0, line.knownHolder(now))));
+				.forEach((caller) -> locks
+					.add(new LocalLock(shown(caller, name), ((Waiting) caller).thread(), null, null,
+							millis(now - caller.since()), millis(caller.deadline() - now), 0, line.knownHolder(now))));
 			return line;
 		}));
 		return locks;
@@ -535,7 +480,7 @@ final class LockLines implements AutoCloseable {
 	/**
 	 * Return a request with the key of its permit, under which the store shows it too.
 	 */
-	private LockRequest shown(LockLine.Caller caller, String name) {
+	private LockRequest shown(LockLine.Holder caller, String name) {
 		LockRequest request = caller.request();
 		return (request.permits() > 1) ? request.withKey(this.names.key(name)) : request;
 	}
@@ -556,14 +501,111 @@ final class LockLines implements AutoCloseable {
 		if (hold == null || !StoredOwner.matches(owner, hold.attempt().owner())) {
 			return false;
 		}
-		lease(hold.caller()).lose(cause);
+		holding(hold.caller()).lose(cause);
 		return true;
 	}
 
-	/** End the timer. Leases that are still held are not renewed any longer. */
+	boolean isClosed() {
+		return this.timer.isClosed();
+	}
+
+	/**
+	 * End the timer, and refuse the callers that would wait for it. Leases that are still
+	 * held are not renewed any longer.
+	 */
 	@Override
 	public void close() {
 		this.timer.close();
+		List<LockLine.Caller> waiting = new ArrayList<>();
+		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
+			waiting.addAll(line.waiting());
+			return line;
+		}));
+		waiting.forEach((caller) -> cancel((Waiting) caller));
+	}
+
+	/** Lets a line handle one event. */
+	private final class Change implements BiFunction<String, @Nullable LockLine, @Nullable LockLine> {
+
+		private final Event event;
+
+		private List<Effect> effects = List.of();
+
+		Change(Event event) {
+			this.event = event;
+		}
+
+		@Override
+		public @Nullable LockLine apply(String name, @Nullable LockLine present) {
+			if (present == null && !(this.event instanceof Event.Enter || this.event instanceof Event.Leave)) {
+				return null;
+			}
+			LockLine line = (present != null) ? present : LockLines.this.factory.apply(name);
+			this.effects = line.on(this.event, LockLines.this.scheduler.now());
+			return line.isIdle() ? null : line;
+		}
+
+	}
+
+	/** A caller or a holder of one line. Its methods must not block. */
+	interface Client extends LockLine.Holder {
+
+		/** Return the full name of the lock. */
+		String name();
+
+		/** Return the name of the thread that has asked for the lock. */
+		String thread();
+
+	}
+
+	/** A caller in a queue. Its {@link #hold} returns a {@link Holding}. */
+	interface Waiting extends Client, LockLine.Caller {
+
+		/** Return what sends the caller's requests for the lock, which may block. */
+		Executor requests();
+
+		boolean isWaiting();
+
+		void grant();
+
+		/**
+		 * Refuse the caller.
+		 * @param failure {@code null} if the lock is busy, or the caller was cancelled
+		 */
+		void refuse(@Nullable Throwable failure, @Nullable LockHolder holder);
+
+	}
+
+	/** The holder of a lock. */
+	interface Holding extends Client {
+
+		boolean isClosed();
+
+		void report(LeaseEvent event);
+
+		/** Receive the result of a request for another ttl. */
+		void extended(@Nullable Ownership found, @Nullable Throwable failure);
+
+		/**
+		 * Learn that the line has ended the lease.
+		 * @param found the state of the entry in the store
+		 * @param executor notifies the listeners, which may block
+		 */
+		void lose(Ownership found, Executor executor);
+
+		/** End the lease, and release its lock. This method may block. */
+		void lose(RuntimeException cause);
+
+	}
+
+	/**
+	 * What has followed when a holder left.
+	 *
+	 * @param late whether the lease had ended before
+	 * @param handedOver whether the next caller of this process gets the entry
+	 * @param answer the state of the entry when the store released or kept it
+	 */
+	record Departure(boolean late, boolean handedOver, CompletableFuture<Ownership> answer) {
 	}
 
 }

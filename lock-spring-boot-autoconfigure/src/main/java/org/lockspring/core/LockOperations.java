@@ -180,6 +180,8 @@ public interface LockOperations {
 	 * @param <E> the type of the callback's exception
 	 * @return the result of the callback
 	 * @throws E if the callback throws it
+	 * @throws LockKeyException if there is no request, or the call exceeds the
+	 * {@link CallLimits}
 	 * @throws LockNotAcquiredException as {@link #execute}, for a key that was busy
 	 * @throws LockUnavailableException as {@link #execute}
 	 * @throws LockLostException as {@link #execute}

@@ -2,7 +2,9 @@ package org.lockspring.core;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -40,7 +42,7 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	// Not static: two registries must not see each other's leases
 	@SuppressWarnings("ThreadLocalUsage")
-	private final ThreadLocal<List<Hold>> holds = ThreadLocal.withInitial(ArrayList::new);
+	private final ThreadLocal<Map<String, List<Hold>>> holds = ThreadLocal.withInitial(HashMap::new);
 
 	/**
 	 * Create a registry.
@@ -98,8 +100,8 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	/** Return how the current thread holds a lock, oldest first. */
 	private List<Hold> holds(LockRequest request) {
-		List<Hold> own = this.holds.get().stream().filter((hold) -> hold.key.equals(request.key())).toList();
-		if (own.isEmpty()) {
+		List<Hold> own = this.holds.get().get(request.key());
+		if (own == null) {
 			throw new IllegalMonitorStateException(
 					"The lock " + request.description() + " is not held by thread " + Thread.currentThread().getName());
 		}
@@ -164,7 +166,8 @@ public class LockRegistry implements AopInfrastructureBean {
 		private boolean acquire(Duration waitTime) {
 			Optional<LockLease> lease = this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime));
 			lease.ifPresent((acquired) -> this.registry.holds.get()
-				.add(new Hold(this.request.key(), acquired, CurrentLock.bind(acquired))));
+				.computeIfAbsent(this.request.key(), (key) -> new ArrayList<>(1))
+				.add(new Hold(acquired, CurrentLock.bind(acquired))));
 			return lease.isPresent();
 		}
 
@@ -172,8 +175,10 @@ public class LockRegistry implements AopInfrastructureBean {
 		public void unlock() {
 			List<Hold> own = this.registry.holds(this.request);
 			// Holds of a lost lease end first: the others have acquired the lock again
-			Hold ended = own.get(own.get(0).lease.isValid() ? own.size() - 1 : 0);
-			this.registry.holds.get().remove(ended);
+			Hold ended = own.remove(own.get(0).lease.isValid() ? own.size() - 1 : 0);
+			if (own.isEmpty()) {
+				this.registry.holds.get().remove(this.request.key());
+			}
 			ended.end();
 		}
 
@@ -206,7 +211,7 @@ public class LockRegistry implements AopInfrastructureBean {
 	 *
 	 * @param scope lets the thread enter the lock again
 	 */
-	private record Hold(String key, LockLease lease, CurrentLock.Scope scope) {
+	private record Hold(LockLease lease, CurrentLock.Scope scope) {
 
 		void end() {
 			this.scope.close();

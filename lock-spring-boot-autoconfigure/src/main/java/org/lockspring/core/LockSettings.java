@@ -20,10 +20,12 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * not answer
  * @param instance the name under which the store shows the locks of this process: 1 to
  * 180 printable ASCII characters, without a space at the end
+ * @param limits the largest call that is accepted
  * @since 0.1.0
  */
 public record LockSettings(String namespace, Duration ttl, Duration waitTime, Duration maxHold, OnLoss onLoss,
-		HandOverLimits handOver, OnUnavailable onUnavailable, String instance) implements AopInfrastructureBean {
+		HandOverLimits handOver, OnUnavailable onUnavailable, String instance,
+		CallLimits limits) implements AopInfrastructureBean {
 
 	/**
 	 * Create settings.
@@ -37,6 +39,7 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	 * @param onUnavailable what happens to a critical section in EFFICIENCY if the store
 	 * does not answer
 	 * @param instance the name under which the store shows the locks of this process
+	 * @param limits the largest call that is accepted
 	 * @throws InvalidLockDefinitionException if a value is out of its range
 	 */
 	public LockSettings {
@@ -60,6 +63,22 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 			throw new InvalidLockDefinitionException("lock.renewal.max-hold",
 					"%s is shorter than lock.ttl %s".formatted(maxHold, ttl), "Set it to at least lock.ttl");
 		}
+	}
+
+	/**
+	 * Create settings with the {@linkplain CallLimits#DEFAULT default limits}.
+	 * @param namespace the namespace of the keys
+	 * @param ttl the time to live of a request without one
+	 * @param waitTime the wait time of a request without one
+	 * @param maxHold how long a lease is renewed
+	 * @param onLoss what happens to a critical section when its lock is lost
+	 * @param handOver how long this process may hand over a lock
+	 * @param onUnavailable what happens if the store does not answer
+	 * @param instance the name under which the store shows the locks of this process
+	 */
+	public LockSettings(String namespace, Duration ttl, Duration waitTime, Duration maxHold, OnLoss onLoss,
+			HandOverLimits handOver, OnUnavailable onUnavailable, String instance) {
+		this(namespace, ttl, waitTime, maxHold, onLoss, handOver, onUnavailable, instance, CallLimits.DEFAULT);
 	}
 
 	/**

@@ -101,7 +101,7 @@ public final class LockShutdown implements SmartLifecycle, ApplicationContextAwa
 	public void stop(Runnable callback) {
 		stop();
 		long deadline = deadline();
-		var unused = CompletableFuture.runAsync(() -> endLeases(deadline), this.template.blocking())
+		var unused = CompletableFuture.runAsync(() -> endLeases(deadline), this.template.scheduler())
 			.whenComplete((ended, ex) -> callback.run());
 	}
 

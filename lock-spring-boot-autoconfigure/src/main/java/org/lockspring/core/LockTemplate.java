@@ -6,9 +6,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 import org.apache.commons.logging.Log;
@@ -17,11 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockHolder;
 import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.StoredNames;
+import org.lockspring.core.SectionRequest.Use;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -35,23 +34,16 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	private static final Log logger = LogFactory.getLog(LockTemplate.class);
 
-	private final LockSettings settings;
+	private final LockEngine engine;
 
-	private final LockLines lines;
+	private final Sections sections;
 
-	private final Leases leases;
+	private final Owners owners;
 
 	private final HeldLocks held;
 
 	/** {@code null} if no lock belongs to a transaction. */
 	private final @Nullable TransactionSections transactions;
-
-	/**
-	 * Not bounded: callers that want to release a lock must not queue behind callers that
-	 * want to acquire it. Threads end after 5 s without work.
-	 */
-	private final Executor blocking = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 5, TimeUnit.SECONDS,
-			new SynchronousQueue<>(), LockTemplate::createThread);
 
 	/**
 	 * Create a template with one store for both modes, as far as it supports them.
@@ -83,19 +75,20 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 */
 	public LockTemplate(LockBackends backends, LockSettings settings, List<? extends LeaseParticipant> participants,
 			Executor renewals, Consumer<LockLostEvent> losses) {
-		this.settings = settings;
-		this.lines = new LockLines(backends, settings, List.copyOf(participants), this.blocking, renewals, losses);
-		this.leases = new Leases(this.lines);
+		this(backends, settings, participants, renewals, losses, new SystemScheduler());
+	}
+
+	LockTemplate(LockBackends backends, LockSettings settings, List<? extends LeaseParticipant> participants,
+			Executor renewals, Consumer<LockLostEvent> losses, LockScheduler scheduler) {
+		this.owners = new Owners(settings.instance());
+		LockLine.Rules rules = new LockLine.Rules(settings.handOver(), this.owners, scheduler::random);
+		LockLines lines = new LockLines(backends, new StoredNames(settings.namespace()),
+				(name) -> new LockLine(name, rules), scheduler, renewals);
+		this.engine = new LockEngine(lines, scheduler, settings, List.copyOf(participants), losses, new UnusedTokens());
+		this.sections = new Sections(this.engine);
 		this.held = new HeldLocks(backends, settings);
 		this.transactions = (backends.transactions() != null)
 				? new TransactionSections(backends.transactions(), settings, participants) : null;
-	}
-
-	/** Create a thread without the inheritable thread locals of the current caller. */
-	private static Thread createThread(Runnable task) {
-		Thread thread = new Thread(null, task, "lock-wait", 0, false);
-		thread.setDaemon(true);
-		return thread;
 	}
 
 	@Override
@@ -119,16 +112,30 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public <T extends @Nullable Object, E extends Throwable> T executeAll(List<LockRequest> requests,
 			LockCallback<T, E> callback) throws E {
-		TransactionSections sections = this.transactions;
-		List<LockRequest> inTransaction = (sections != null) ? requests(requests, LockMode.CORRECTNESS) : List.of();
-		if (sections != null && !inTransaction.isEmpty()) {
-			inTransaction.forEach(this.leases::prepare);
-			List<LockRequest> others = requests(requests, LockMode.EFFICIENCY);
-			return others.isEmpty() ? sections.execute(inTransaction, callback)
-					: executeAll(others, (lease) -> sections.execute(inTransaction, callback));
+		TransactionSections inTransactions = this.transactions;
+		if (inTransactions != null && requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
+			return executeInTransaction(inTransactions, requests, callback);
 		}
-		LockedSection section = enter(requests);
-		T result = call(section, callback);
+		LockedSection section = open(requests, callback);
+		section.use();
+		T result = section.call(callback);
+		section.leave(null);
+		return result;
+	}
+
+	/** Acquire the locks of the store, and inside them those of the transaction. */
+	private <T extends @Nullable Object, E extends Throwable> T executeInTransaction(TransactionSections inTransactions,
+			List<LockRequest> requests, LockCallback<T, E> callback) throws E {
+		this.engine.settings().limits().check(requests);
+		List<LockRequest> inner = requests(requests, LockMode.CORRECTNESS);
+		inner.forEach(this.sections::prepare);
+		List<LockRequest> outer = requests(requests, LockMode.EFFICIENCY);
+		if (outer.isEmpty()) {
+			return inTransactions.execute(inner, callback, () -> {
+			});
+		}
+		LockedSection section = open(outer, callback);
+		T result = section.call((lease) -> inTransactions.execute(inner, callback, section::use));
 		section.leave(null);
 		return result;
 	}
@@ -140,14 +147,15 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public <T extends @Nullable Object, E extends Throwable> CompletableFuture<T> executeAllAsync(
 			List<LockRequest> requests, LockCallback<? extends CompletionStage<T>, E> callback) throws E {
-		LockedSection section = enter(requests);
-		CompletableFuture<T> stage = call(section,
-				(lease) -> Objects.requireNonNull(callback.doWithLock(lease), "The callback returned no stage")
-					.toCompletableFuture());
+		LockedSection section = open(requests, callback);
+		section.use();
+		CompletableFuture<T> stage = section
+			.call((lease) -> Objects.requireNonNull(callback.doWithLock(lease), "The callback returned no stage")
+				.toCompletableFuture());
 		// A caller that cancels the result does not cancel the stage, whose work goes on
 		CompletableFuture<T> result = new CompletableFuture<>();
 		// An event loop may complete the stage
-		Executor executor = stage.isDone() ? Runnable::run : this.blocking;
+		Executor executor = stage.isDone() ? Runnable::run : scheduler();
 		var unused = stage.whenCompleteAsync((value, failure) -> {
 			Throwable reason = failure;
 			try {
@@ -168,13 +176,13 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	@Override
 	public LockLease acquire(LockRequest request) {
-		HeldLease lease = this.leases.obtainToHandOut(request);
+		HeldLease lease = obtain(request, Use.HANDLE);
 		return new LeaseHandle(lease, CurrentLock.bind(lease));
 	}
 
 	@Override
 	public LockLease acquireDetached(LockRequest request) {
-		return new LeaseHandle(this.leases.obtainDetached(request), () -> {
+		return new LeaseHandle(obtain(request, Use.DETACHED), () -> {
 		});
 	}
 
@@ -194,61 +202,27 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		return this.held.find(LockRequest.of(key).key()).map(HeldLocks.HeldLock::holder);
 	}
 
-	private LockedSection enter(List<LockRequest> requests) {
-		List<LockRequest> missing = requests.stream().filter((request) -> heldBySender(request) == null).toList();
-		if (missing.isEmpty()) {
-			return new LockedSection(Objects.requireNonNull(heldBySender(requests.get(0))), List.of());
-		}
+	private HeldLease obtain(LockRequest request, Use use) {
+		return (HeldLease) open(SectionRequest.of(this.engine, List.of(request), use, true)).lease();
+	}
+
+	private LockedSection open(List<LockRequest> requests, LockCallback<?, ?> callback) {
+		return open(SectionRequest.of(this.engine, requests, Use.CALLBACK,
+				callback instanceof MethodCallback<?, ?> method && method.hasSeparateWaitTimes()));
+	}
+
+	/** Open a critical section, and block the thread until then. */
+	private LockedSection open(SectionRequest request) {
+		BlockedCaller caller = new BlockedCaller();
+		PendingSection pending = this.sections.open(request, caller);
 		try {
-			List<HeldLease> held = this.leases.obtain(missing);
-			return new LockedSection(held.get(held.size() - 1), held);
+			caller.await(pending::isDone, pending::abort);
 		}
-		catch (LockUnavailableException ex) {
-			return withoutLock(missing, ex);
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+			throw new LockNotAcquiredException("Interrupted while waiting for lock " + pending.description(), ex);
 		}
-	}
-
-	/**
-	 * Return the lease of the sender of the call that this thread serves. A method that
-	 * acquires the same lock enters it again, and fails if the sender has lost it.
-	 * @return {@code null} if the sender does not hold the lock
-	 */
-	@Nullable SenderLease heldBySender(LockRequest request) {
-		for (LockLease lease : CurrentLock.leases(request.key())) {
-			if (lease instanceof SenderLease sent && sent.isOf(request.key(), this.settings)) {
-				return sent.reenter();
-			}
-		}
-		return null;
-	}
-
-	/**
-	 * Return a critical section that runs without its locks, since a store is
-	 * unavailable.
-	 * @throws LockUnavailableException unless the user has chosen that
-	 */
-	LockedSection withoutLock(List<LockRequest> requests, LockUnavailableException reason) {
-		for (LockRequest request : requests) {
-			if (request.mode() != LockMode.EFFICIENCY || this.settings.onUnavailable() != OnUnavailable.RUN
-					|| !this.leases.isGranting()) {
-				throw reason;
-			}
-			logger.warn("Running without lock %s (lock.efficiency.on-unavailable=run): %s"
-				.formatted(request.description(), reason.getMessage()));
-		}
-		return new LockedSection(new NoLease(requests.get(requests.size() - 1)), List.of());
-	}
-
-	/** Call the callback, and leave the locks if it fails. */
-	private static <T extends @Nullable Object, E extends Throwable> T call(LockedSection section,
-			LockCallback<T, E> callback) throws E {
-		try (CurrentLock.Scope scope = section.begin()) {
-			return callback.doWithLock(section.lease());
-		}
-		catch (Throwable ex) {
-			section.leave(ex);
-			throw ex;
-		}
+		return pending.get();
 	}
 
 	/**
@@ -257,7 +231,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * @return the locks, in any order
 	 */
 	public List<LocalLock> locks() {
-		return this.lines.locks();
+		return this.engine.lines().locks();
 	}
 
 	/**
@@ -270,16 +244,15 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * @return whether a caller of this process held the lock as that owner
 	 */
 	public boolean revoke(String key, String owner, String reason) {
-		return this.lines.revoke(key, owner, new IllegalStateException(reason));
+		return this.engine.lines().revoke(key, owner, new IllegalStateException(reason));
 	}
 
-	Leases leases() {
-		return this.leases;
+	Sections sections() {
+		return this.sections;
 	}
 
-	/** Return the executor for what may block a thread that must not be blocked. */
-	Executor blocking() {
-		return this.blocking;
+	LockScheduler scheduler() {
+		return this.engine.scheduler();
 	}
 
 	/**
@@ -287,7 +260,10 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * can still acquire others, which it may need to end.
 	 */
 	void grant(boolean granting) {
-		this.leases.grant(granting);
+		if (granting) {
+			this.owners.reseed();
+		}
+		this.sections.grant(granting);
 	}
 
 	/**
@@ -296,26 +272,38 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * @return completes when the releases have been sent
 	 */
 	CompletableFuture<Void> endLeases() {
-		this.leases.end();
-		return CompletableFuture.allOf(this.lines.leases()
+		this.sections.end();
+		return CompletableFuture.allOf(this.engine.lines()
+			.holders()
 			.stream()
-			.map((lease) -> CompletableFuture.runAsync(lease::end, this.blocking))
+			.map((holder) -> CompletableFuture.runAsync(() -> end(holder), scheduler()))
 			.toArray(CompletableFuture<?>[]::new));
+	}
+
+	private static void end(LockLines.Holding holder) {
+		LockLostException lost = new LockLostException(
+				("Lock %s was lost: the application stopped before the critical section ended. Let it "
+						+ "end earlier, or extend spring.lifecycle.timeout-per-shutdown-phase")
+					.formatted(holder.request().description()));
+		holder.lose(lost);
+		logger.warn(lost.getMessage());
 	}
 
 	/** Return whether no caller holds a lock or waits for one. */
 	boolean isIdle() {
-		return this.lines.isIdle();
+		return this.engine.lines().isIdle();
 	}
 
 	/**
-	 * Grant no locks to new callers and stop renewing. Leases that are still held are
-	 * released when their critical sections end, or expire with their ttl.
+	 * Grant no locks to new or waiting callers, stop renewing, and end idle threads.
+	 * Leases that are still held are released when their critical sections end, or expire
+	 * with their ttl.
 	 */
 	@Override
 	public void close() {
 		grant(false);
-		this.lines.close();
+		this.engine.lines().close();
+		scheduler().close();
 	}
 
 }

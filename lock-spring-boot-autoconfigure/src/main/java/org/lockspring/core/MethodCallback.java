@@ -27,4 +27,13 @@ public interface MethodCallback<T extends @Nullable Object, E extends Throwable>
 	 */
 	Class<?> type();
 
+	/**
+	 * Return whether each of several locks is awaited for its own wait time, counted from
+	 * the start of the call.
+	 * @return {@code false} if the shortest wait time applies to all locks
+	 */
+	default boolean hasSeparateWaitTimes() {
+		return false;
+	}
+
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +19,9 @@ import org.lockspring.LockHolder;
  * store which instance holds a lock:
  * {@code orders@host-3 (pid 17) since 2026-01-31T03:00:00Z 5e1f...}. Stores compare the
  * whole text.
+ * <p>
+ * An owner may be created on the event loop of a client, which must not wait for a secure
+ * random number. It is therefore derived from one such number and a counter.
  */
 final class Owners implements Supplier<String> {
 
@@ -28,8 +32,17 @@ final class Owners implements Supplier<String> {
 
 	private volatile Second latest = new Second(0, "");
 
+	private volatile UUID seed = UUID.randomUUID();
+
+	private final AtomicLong count = new AtomicLong();
+
 	Owners(String instance) {
 		this.instance = instance;
+	}
+
+	/** Differ from other processes that were restored from the same checkpoint. */
+	void reseed() {
+		this.seed = UUID.randomUUID();
 	}
 
 	@Override
@@ -40,7 +53,10 @@ final class Owners implements Supplier<String> {
 			second = new Second(now, this.instance + " since " + Instant.ofEpochSecond(now) + " ");
 			this.latest = second;
 		}
-		return second.text + UUID.randomUUID();
+		UUID random = this.seed;
+		// The time separates copies of a virtual machine, which nobody reseeds
+		return second.text + new UUID(random.getMostSignificantBits() ^ System.nanoTime(),
+				random.getLeastSignificantBits() + this.count.incrementAndGet());
 	}
 
 	/** Return the holder that an owner names. */

@@ -1,20 +1,21 @@
 package org.lockspring.core;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
-import org.lockspring.LockMode;
-import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -24,16 +25,16 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The lock of one subscription.
+ * The critical section of one subscription.
  *
  * @param outer the leases of the chain around this one
- * @param transaction the transaction around this chain, which keeps the lock
+ * @param transaction the transaction around this chain, which keeps the locks
  */
-record ReactiveHold(LockTemplate template, LockRequest request, ReactiveLeases outer,
+record ReactiveHold(Sections sections, SectionRequest request, ReactiveLeases outer,
 		ReactiveParticipant.@Nullable Transaction transaction) {
 
-	static Mono<Optional<ReactiveParticipant.Transaction>> currentTransaction(LockTemplate template) {
-		for (LeaseParticipant participant : template.leases().participants()) {
+	static Mono<Optional<ReactiveParticipant.Transaction>> currentTransaction(Sections sections) {
+		for (LeaseParticipant participant : sections.engine().participants()) {
 			if (participant instanceof ReactiveParticipant reactive) {
 				return reactive.currentTransaction().singleOptional();
 			}
@@ -41,188 +42,98 @@ record ReactiveHold(LockTemplate template, LockRequest request, ReactiveLeases o
 		return Mono.just(Optional.empty());
 	}
 
-	/**
-	 * Acquire the lock and run a chain.
-	 * @param skips whether the result is empty if the lock is busy
-	 */
-	<T> Flux<T> run(Function<LockLease, ? extends Publisher<T>> body, boolean skips) {
-		ReactiveParticipant.Transaction open = this.transaction;
-		if (open == null) {
-			return hold(body, skips);
+	/** Acquire the locks and run a chain. */
+	<T> Flux<T> run(Function<LockLease, ? extends Publisher<T>> body) {
+		if (this.transaction == null) {
+			return hold(body);
 		}
-		if (this.outer.leases().stream().anyMatch((lease) -> lease.key().equals(this.request.key()))) {
-			// The critical section around this one has the turn
-			return hold(body, skips);
-		}
-		Duration waitTime = this.template.leases().waitTime(this.request);
-		Flux<T> busy = skips ? Flux.empty()
-				: Flux.error(() -> new LockNotAcquiredException(
-						"Lock %s was not obtained within %d ms: held by a concurrent branch of the same transaction"
-							.formatted(this.request.description(), waitTime.toMillis())));
-		return ReactiveKeptLeases.of(open)
-			.inTurn(this.request.key(), waitTime,
-					(left) -> new ReactiveHold(this.template, this.request.withWaitTime(left), this.outer, open)
-						.hold(body, skips),
-					busy);
+		// The critical section around this one has the turn for its own keys
+		Set<String> held = this.outer.leases().stream().map(LockLease::key).collect(Collectors.toSet());
+		List<LockRequest> others = completeRequests().filter((wanted) -> !held.contains(wanted.key())).toList();
+		return ReactiveKeptLeases.of(this.transaction)
+			.inTurn(others, () -> Duration.ofNanos(scheduler().now() - this.request.since()), hold(body));
 	}
 
-	private <T> Flux<T> hold(Function<LockLease, ? extends Publisher<T>> body, boolean skips) {
+	private Stream<LockRequest> completeRequests() {
+		return this.request.requests().stream().map(this.sections.engine().settings()::complete);
+	}
+
+	private <T> Flux<T> hold(Function<LockLease, ? extends Publisher<T>> body) {
 		Mono<Void> resumed = (this.transaction != null) ? this.transaction.resumed() : Mono.empty();
 		// "handle" is the operator that restores the thread locals of the subscriber
-		Mono<LockedSection> attempt = Mono.just(this.request)
-			.<Consumer<LeaseEvent>>handle((request, sink) -> sink.next(this.template.leases().observe(request)))
-			.flatMap((observer) -> Mono.create((sink) -> acquire(sink, observer)));
-		Mono<LockedSection> acquired = attempt.onErrorResume(this.template.leases()::recovers, (ex) -> attempt);
-		acquired = acquired.onErrorResume(LockUnavailableException.class,
-				(ex) -> Mono.fromSupplier(() -> this.template.withoutLock(List.of(this.request), ex)));
-		if (skips) {
-			acquired = acquired.onErrorResume(LockNotAcquiredException.class, (ex) -> Mono.empty());
-		}
-		// The lock is left before the chain ends: usingWhen would wrap an exception
-		return Flux.usingWhen(acquired,
+		Mono<LockedSection> opened = Mono.just(this.request)
+			.<ReactiveCaller>handle((wanted, sink) -> sink.next(caller()))
+			.flatMap((caller) -> Mono.create((sink) -> open(caller, sink)));
+		// The locks are left before the chain ends: usingWhen would wrap an exception
+		return Flux.usingWhen(opened,
 				(section) -> Flux.from(run(section, body))
 					.concatWith(leave(() -> section.leave(null)).then(Mono.empty()))
-					.onErrorResume((ex) -> resumed.then(leave(() -> section.leave(ex)))
-
-						.then(Mono.error(ex))),
+					.onErrorResume((ex) -> resumed.then(leave(() -> section.leave(ex))).then(Mono.error(ex))),
 				(section) -> Mono.empty(), (section, failure) -> Mono.empty(), (section) -> leave(section::cancel));
 	}
 
+	private ReactiveCaller caller() {
+		Map<String, Consumer<LeaseEvent>> observers = new HashMap<>();
+		// A sender's lock needs no store
+		completeRequests().filter((wanted) -> this.sections.engine().lines().backends().get(wanted.mode()) != null)
+			.forEach((wanted) -> observers.put(wanted.key(), this.sections.observe(wanted)));
+		return new ReactiveCaller(scheduler(), this.outer, this.transaction, observers);
+	}
+
 	/**
-	 * Acquire the lock. No thread waits for the answer. The sink either passes the lease
+	 * Open the section. No thread waits for the locks. The sink either passes the section
 	 * on or is cancelled, also if both happen in the same instant.
 	 */
-	private void acquire(MonoSink<LockedSection> sink, Consumer<LeaseEvent> observer) {
+	private void open(ReactiveCaller caller, MonoSink<LockedSection> sink) {
 		Disposable.Swap cancellation = Disposables.swap();
 		sink.onCancel(cancellation);
-		SenderLease sent = this.outer.with(() -> this.template.heldBySender(this.request));
-		if (sent != null) {
-			sink.success(new LockedSection(sent, List.of()));
-			return;
-		}
-		HeldLease held = this.outer.with(() -> this.template.leases().reenter(this.request));
-		if (held != null && this.transaction == null) {
-			reentered(held, sink, cancellation);
-			return;
-		}
-		// The chain may continue on this thread, and must not find leases bound to it
-		this.template.blocking().execute(() -> {
+		PendingSection pending = this.outer.with(() -> this.sections.open(this.request, caller));
+		cancellation.replace(pending::cancel);
+		caller.whenDone(pending::isDone, () -> {
+			LockedSection section;
 			try {
-				HeldLease entered = (held != null) ? held : reenterKept();
-				if (entered != null) {
-					reentered(entered, sink, cancellation);
-					return;
+				section = pending.get();
+			}
+			catch (Throwable ex) {
+				// Reactor would log an error that nobody receives
+				if (!cancellation.isDisposed()) {
+					sink.error(ex);
 				}
-				HeldLease asked = this.outer.with(() -> this.template.leases().ask(this.request, blocking(), observer));
-				cancellation
-					.replace(() -> this.template.blocking().execute(() -> this.template.leases().cancel(asked)));
-				var unused = asked.answer()
-					.whenCompleteAsync((granted, ex) -> answered(asked, sink, cancellation), this.template.blocking());
+				return;
 			}
-			catch (RuntimeException | Error ex) {
-				fail(ex, sink, cancellation);
-			}
+			cancellation.replace(() -> scheduler().execute(section::cancel));
+			sink.success(section);
 		});
-	}
-
-	private @Nullable HeldLease reenterKept() {
-		return (this.transaction == null) ? null
-				: ReactiveKeptLeases.of(this.transaction)
-					.prepare(this.request)
-					.with(() -> this.template.leases().reenter(this.request));
-	}
-
-	private void reentered(HeldLease held, MonoSink<LockedSection> sink, Disposable.Swap cancellation) {
-		LockedSection section = new LockedSection(held);
-		ReactiveParticipant.Transaction open = this.transaction;
-		if (open != null) {
-			try {
-				open.enter(held, () -> keep(held, open));
-			}
-			catch (RuntimeException | Error ex) {
-				section.leave(ex);
-				throw ex;
-			}
-		}
-		cancellation.replace(() -> this.template.blocking().execute(section::cancel));
-		sink.success(section);
-	}
-
-	private void answered(HeldLease asked, MonoSink<LockedSection> sink, Disposable cancellation) {
-		try {
-			HeldLease admitted = this.outer.with(() -> admit(asked));
-			sink.success(new LockedSection(admitted));
-		}
-		catch (RuntimeException | Error ex) {
-			fail(ex, sink, cancellation);
-		}
-	}
-
-	private HeldLease admit(HeldLease asked) {
-		ReactiveParticipant.Transaction open = this.transaction;
-		if (open == null) {
-			return this.template.leases().admit(asked);
-		}
-		asked.requireGranted();
-		try {
-			open.enter(asked, () -> keep(this.template.leases().admit(asked), open));
-			return asked;
-		}
-		catch (RuntimeException | Error ex) {
-			asked.failed(ex);
-			ReactiveKeptLeases.of(open).discard(asked);
-			asked.leave(false);
-			throw ex;
-		}
-	}
-
-	private void keep(HeldLease held, ReactiveParticipant.Transaction open) {
-		ReactiveKeptLeases kept = ReactiveKeptLeases.of(open);
-		if (kept.add(held) && !open.keep(leave(() -> kept.release(held)))) {
-			kept.discard(held);
-		}
-	}
-
-	private static void fail(Throwable failure, MonoSink<LockedSection> sink, Disposable cancellation) {
-		// Reactor would log an error that nobody receives
-		if (!cancellation.isDisposed()) {
-			sink.error(failure);
-		}
-	}
-
-	/** Runs what may block, with the leases of the chain around this one. */
-	private Executor blocking() {
-		return (task) -> this.template.blocking().execute(() -> this.outer.with(() -> {
-			task.run();
-			return true;
-		}));
 	}
 
 	private <T> Publisher<T> run(LockedSection section, Function<LockLease, ? extends Publisher<T>> body) {
 		Flux<T> chain = Flux.defer(() -> this.outer.with(() -> {
-			try (CurrentLock.Scope scope = section.begin()) {
+			section.use();
+			try (CurrentLock.Scope scope = section.bind()) {
 				return body.apply(section.lease());
 			}
 		}));
-		if (section.lease() instanceof HeldLease held && held.mode() == LockMode.CORRECTNESS) {
-			chain = untilLost(chain, held);
-		}
-		return chain.contextWrite((context) -> this.outer.in(context, section.lease()));
+		CompletableFuture<RuntimeException> stop = section.stop();
+		return ((stop != null) ? until(stop, chain) : chain)
+			.contextWrite((context) -> this.outer.in(context, section.leases()));
 	}
 
-	private <T> Flux<T> untilLost(Flux<T> chain, HeldLease held) {
+	private <T> Flux<T> until(CompletableFuture<RuntimeException> stop, Flux<T> chain) {
 		// takeUntilOther passes an error on, but lets the chain run
 		Disposable.Swap running = Disposables.swap();
-		Mono<Void> end = Mono.fromFuture(held.loss(), true)
-			.publishOn(Schedulers.fromExecutor(this.template.blocking()))
-			.doOnNext((lost) -> running.dispose())
-			.then(Mono.error(() -> LockedSection.outcomeUnknown(held.loss().join())));
+		Mono<Void> end = Mono.fromFuture(stop, true)
+			.publishOn(Schedulers.fromExecutor(scheduler()))
+			.doOnNext((failure) -> running.dispose())
+			.flatMap(Mono::error);
 		return chain.doOnSubscribe((subscription) -> running.update(subscription::cancel)).takeUntilOther(end);
 	}
 
-	/** Leave the lock on a thread that may block, and complete afterwards. */
 	private Mono<Void> leave(Runnable leaving) {
-		return Mono.fromFuture(() -> CompletableFuture.runAsync(leaving, this.template.blocking()), true);
+		return ReactiveCaller.blocking(leaving, scheduler());
+	}
+
+	private LockScheduler scheduler() {
+		return this.sections.engine().scheduler();
 	}
 
 }

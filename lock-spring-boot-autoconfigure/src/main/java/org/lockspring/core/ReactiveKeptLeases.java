@@ -3,19 +3,22 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Supplier;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -28,7 +31,8 @@ final class ReactiveKeptLeases {
 
 	private static final Log logger = LogFactory.getLog(ReactiveKeptLeases.class);
 
-	private final Set<HeldLease> leases = ConcurrentHashMap.newKeySet();
+	/** The leases of each key, which may belong to different templates. */
+	private final Map<String, Set<HeldLease>> leases = new ConcurrentHashMap<>();
 
 	/** Completes when all branches that have asked for a key so far are done. */
 	private final Map<String, CompletableFuture<Void>> turns = new HashMap<>();
@@ -39,25 +43,40 @@ final class ReactiveKeptLeases {
 
 	/**
 	 * Run a critical section after those of other branches.
-	 * @param section receives the remaining wait time
-	 * @param busy the result if the wait time ends first
+	 * @param requests complete requests for different keys
+	 * @param elapsed returns how much of their wait times has been used
 	 */
-	<T> Flux<T> inTurn(String key, Duration waitTime, Function<Duration, Flux<T>> section, Flux<T> busy) {
-		return Flux.using(CompletableFuture<Void>::new, (done) -> {
-			CompletableFuture<Void> turn = enqueue(key, done);
-			if (turn.isDone()) {
-				return section.apply(waitTime);
-			}
-			long deadline = System.nanoTime() + waitTime.toNanos();
-			return Mono.fromFuture(turn, true)
-				.thenReturn(true)
-				.timeout(waitTime, Mono.just(false))
-				.flatMapMany((free) -> free ? section.apply(Duration.ofNanos(Math.max(0, deadline - System.nanoTime())))
-						: busy);
-		}, (done) -> done.complete(null));
+	<T> Flux<T> inTurn(List<LockRequest> requests, Supplier<Duration> elapsed, Flux<T> section) {
+		return Flux.using(CompletableFuture<Void>::new,
+				(done) -> Flux.fromIterable(enqueue(requests, done).entrySet())
+					.concatMap((turn) -> await(turn.getKey(), turn.getValue(), elapsed.get()))
+					.thenMany(section),
+				(done) -> done.complete(null));
 	}
 
-	private synchronized CompletableFuture<Void> enqueue(String key, CompletableFuture<Void> done) {
+	private static Mono<Void> await(LockRequest request, CompletableFuture<Void> turn, Duration elapsed) {
+		if (turn.isDone()) {
+			return Mono.empty();
+		}
+		Duration waitTime = Objects.requireNonNull(request.waitTime());
+		Duration left = waitTime.minus(elapsed);
+		return Mono.fromFuture(turn, true)
+			.timeout(left.isNegative() ? Duration.ZERO : left,
+					Mono.error(() -> new LockNotAcquiredException(
+							"Lock %s was not obtained within %d ms: held by a concurrent branch of the same transaction"
+								.formatted(request.description(), waitTime.toMillis()),
+							request.key(), null)));
+	}
+
+	/** Queue for all keys at once, so that two branches cannot wait for each other. */
+	private synchronized Map<LockRequest, CompletableFuture<Void>> enqueue(List<LockRequest> requests,
+			CompletableFuture<Void> done) {
+		Map<LockRequest, CompletableFuture<Void>> earlier = new LinkedHashMap<>();
+		requests.forEach((request) -> earlier.put(request, enqueue(request.key(), done)));
+		return earlier;
+	}
+
+	private CompletableFuture<Void> enqueue(String key, CompletableFuture<Void> done) {
 		CompletableFuture<Void> turn = this.turns.getOrDefault(key, CompletableFuture.allOf());
 		this.turns.put(key, CompletableFuture.allOf(turn, done));
 		return turn;
@@ -68,20 +87,21 @@ final class ReactiveKeptLeases {
 	 * released if the request needs one, because the chain would otherwise wait for
 	 * itself.
 	 */
-	ReactiveLeases prepare(LockRequest request) {
-		List<LockLease> serving = new ArrayList<>();
-		for (HeldLease lease : this.leases) {
-			if (lease.key().equals(request.key())) {
-				if (lease.mode() == LockMode.EFFICIENCY
-						&& (request.mode() == LockMode.CORRECTNESS || !lease.isValid())) {
-					release(lease);
-				}
-				else {
-					serving.add(lease);
-				}
+	List<HeldLease> prepare(LockRequest request) {
+		List<HeldLease> serving = new ArrayList<>();
+		for (HeldLease lease : of(request.key())) {
+			if (lease.mode() == LockMode.EFFICIENCY && (request.mode() == LockMode.CORRECTNESS || !lease.isValid())) {
+				release(lease);
+			}
+			else {
+				serving.add(lease);
 			}
 		}
-		return new ReactiveLeases(serving);
+		return serving;
+	}
+
+	private Set<HeldLease> of(String key) {
+		return this.leases.computeIfAbsent(key, (absent) -> new CopyOnWriteArraySet<>());
 	}
 
 	/**
@@ -90,9 +110,9 @@ final class ReactiveKeptLeases {
 	 * @throws CancellationException if a cancellation has released the lock
 	 */
 	boolean add(HeldLease lease) {
-		boolean added = this.leases.add(lease);
+		boolean added = of(lease.key()).add(lease);
 		if (added && !lease.reenter()) {
-			this.leases.remove(lease);
+			of(lease.key()).remove(lease);
 			throw new CancellationException("Lock " + lease.request().description() + " was released");
 		}
 		return added;
@@ -100,13 +120,13 @@ final class ReactiveKeptLeases {
 
 	/** Leave a lease whose critical section never ran. */
 	void discard(HeldLease lease) {
-		if (this.leases.remove(lease)) {
-			lease.leave(false);
+		if (of(lease.key()).remove(lease)) {
+			lease.drop().join();
 		}
 	}
 
 	void release(HeldLease lease) {
-		LockLostException lost = this.leases.remove(lease) ? lease.leave() : null;
+		LockLostException lost = of(lease.key()).remove(lease) ? lease.leave() : null;
 		if (lost != null) {
 			logger.warn(lost.getMessage());
 		}

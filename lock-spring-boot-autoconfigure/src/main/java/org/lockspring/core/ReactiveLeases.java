@@ -1,7 +1,10 @@
 package org.lockspring.core;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
@@ -25,20 +28,21 @@ record ReactiveLeases(List<LockLease> leases) {
 	 * of the thread that subscribes.
 	 */
 	static ReactiveLeases of(ContextView context) {
-		List<LockLease> leases = new ArrayList<>(context.getOrDefault(KEY, List.of()));
-		for (LockLease lease : CurrentLock.leases()) {
-			if (!leases.contains(lease)) {
-				leases.add(lease);
-			}
-		}
+		Set<LockLease> leases = new LinkedHashSet<>(context.<List<LockLease>>getOrDefault(KEY, List.of()));
+		leases.addAll(CurrentLock.leases());
 		// A chain may outlive the one around it
 		leases.removeIf((lease) -> lease instanceof HeldLease held && held.isClosed());
-		return new ReactiveLeases(leases);
+		return new ReactiveLeases(List.copyOf(leases));
 	}
 
-	Context in(Context context, LockLease lease) {
-		List<LockLease> inner = new ArrayList<>(this.leases);
-		inner.add(0, lease);
+	/**
+	 * Return a context with further leases.
+	 * @param added the leases, innermost last
+	 */
+	Context in(Context context, List<LockLease> added) {
+		List<LockLease> inner = new ArrayList<>(added);
+		Collections.reverse(inner);
+		inner.addAll(this.leases);
 		return context.put(KEY, List.copyOf(inner));
 	}
 
@@ -46,7 +50,7 @@ record ReactiveLeases(List<LockLease> leases) {
 	<T extends @Nullable Object> T with(Supplier<T> action) {
 		List<CurrentLock.Scope> scopes = new ArrayList<>(this.leases.size());
 		for (int i = this.leases.size() - 1; i >= 0; i--) {
-			scopes.add(0, CurrentLock.bind(this.leases.get(i)));
+			scopes.add(CurrentLock.bind(this.leases.get(i)));
 		}
 		try {
 			return action.get();

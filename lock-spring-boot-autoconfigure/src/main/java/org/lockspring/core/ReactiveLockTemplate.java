@@ -1,6 +1,7 @@
 package org.lockspring.core;
 
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -65,7 +66,23 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	 * @return the chain under the lock; fails as that of {@link #execute}
 	 */
 	public <T> Flux<T> executeMany(LockRequest request, Function<LockLease, ? extends Publisher<T>> chain) {
-		return run(request, chain, false);
+		return run(List.of(request), chain);
+	}
+
+	/**
+	 * Run a chain under several locks. A subscription acquires all locks or none, as
+	 * {@link LockOperations#executeAll} does. Each lock is awaited for its own wait time,
+	 * counted from the subscription.
+	 * @param requests at least one request. If two requests have the same key, the one in
+	 * CORRECTNESS applies
+	 * @param chain creates the chain for each subscription, when the locks are held. It
+	 * receives the lease of the last key, and {@link #currentLease(String)} returns the
+	 * others
+	 * @param <T> the type of the values
+	 * @return the chain under the locks; fails as that of {@link #execute}
+	 */
+	public <T> Flux<T> executeAll(List<LockRequest> requests, Function<LockLease, ? extends Publisher<T>> chain) {
+		return run(List.copyOf(requests), chain);
 	}
 
 	/**
@@ -89,7 +106,14 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	 * time
 	 */
 	public <T> Flux<T> tryExecuteMany(LockRequest request, Function<LockLease, ? extends Publisher<T>> chain) {
-		return run(request, chain, true);
+		return Flux.defer(() -> {
+			AtomicBoolean begun = new AtomicBoolean();
+			return this.<T>run(List.of(request), (lease) -> {
+				begun.set(true);
+				return chain.apply(lease);
+				// The chain may signal the same exception, for another lock
+			}).onErrorComplete((ex) -> ex instanceof LockNotAcquiredException && !begun.get());
+		});
 	}
 
 	/**
@@ -118,12 +142,14 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 		return executeMany(LockRequest.of(key), chain);
 	}
 
-	private <T> Flux<T> run(LockRequest request, Function<LockLease, ? extends Publisher<T>> chain, boolean skips) {
+	private <T> Flux<T> run(List<LockRequest> requests, Function<LockLease, ? extends Publisher<T>> chain) {
 		return Flux.deferContextual((context) -> {
+			Sections sections = this.template.sections();
+			SectionRequest request = SectionRequest.of(sections.engine(), requests, SectionRequest.Use.CALLBACK, true);
 			ReactiveLeases outer = ReactiveLeases.of(context);
-			return ReactiveHold.currentTransaction(this.template)
-				.flatMapMany((transaction) -> new ReactiveHold(this.template, request, outer, transaction.orElse(null))
-					.run(chain, skips));
+			return ReactiveHold.currentTransaction(sections)
+				.flatMapMany((transaction) -> new ReactiveHold(sections, request, outer, transaction.orElse(null))
+					.run(chain));
 		});
 	}
 

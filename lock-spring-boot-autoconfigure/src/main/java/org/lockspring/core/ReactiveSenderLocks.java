@@ -15,7 +15,6 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
-import reactor.util.context.Context;
 
 /**
  * Runs reactive chains under the locks that the client of a request holds, as
@@ -28,7 +27,7 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 
 	private final SenderLocks locks;
 
-	private final LockTemplate template;
+	private final Sections sections;
 
 	private final Scheduler blocking;
 
@@ -40,8 +39,8 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 */
 	public ReactiveSenderLocks(SenderLocks locks, LockTemplate template) {
 		this.locks = locks;
-		this.template = template;
-		this.blocking = Schedulers.fromExecutor(template.blocking());
+		this.sections = template.sections();
+		this.blocking = Schedulers.fromExecutor(template.scheduler());
 	}
 
 	/**
@@ -55,20 +54,15 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 */
 	public <T> Flux<T> executeAll(Collection<String> resources, Supplier<? extends Publisher<T>> chain) {
 		return Flux.deferContextual((context) -> {
-			ReactiveLeases outer = ReactiveLeases.of(context);
-			List<SenderLease> leases = outer
-				.with(() -> this.locks.leases(context.getOrDefault(FencingTokenHeader.NAME, null), resources));
-			List<SenderLease> entered = leases.stream().filter((lease) -> !outer.leases().contains(lease)).toList();
-			return ReactiveHold.currentTransaction(this.template)
-				.flatMap((transaction) -> Mono.fromRunnable(() -> claim(entered, transaction.orElse(null)))
+			LockedSection section = ReactiveLeases.of(context)
+				.with(() -> this.locks.open(context.getOrDefault(FencingTokenHeader.NAME, null), resources));
+			return ReactiveHold.currentTransaction(this.sections)
+				.flatMap((transaction) -> Mono.fromRunnable(() -> claim(section.entering(), transaction.orElse(null)))
 					.subscribeOn(this.blocking))
 				.thenMany(Flux.<T>deferContextual((inner) -> ReactiveLeases.of(inner).with(chain)))
-				.concatWith(Mono.defer(() -> Mono.justOrEmpty(SenderLocks.refusal(leases, null)).flatMap(Mono::error)))
-				.onErrorMap((ex) -> {
-					RuntimeException refusal = SenderLocks.refusal(leases, ex);
-					return (refusal != null) ? refusal : ex;
-				})
-				.contextWrite((around) -> add(around, entered));
+				.concatWith(Mono.fromRunnable(() -> section.leave(null)))
+				.onErrorResume((ex) -> Mono.fromRunnable(() -> section.leave(ex)).then(Mono.error(ex)))
+				.contextWrite((around) -> ReactiveLeases.of(around).in(around, section.leases()));
 		});
 	}
 
@@ -81,14 +75,6 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 		}
 	}
 
-	private static Context add(Context context, List<SenderLease> leases) {
-		Context inner = context;
-		for (SenderLease lease : leases) {
-			inner = ReactiveLeases.of(inner).in(inner, lease);
-		}
-		return inner;
-	}
-
 	/**
 	 * Return whether the locks of a chain are bound to every thread that runs a part of
 	 * it, so that blocking transactions are fenced there.
@@ -98,7 +84,7 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	public boolean reachBlockingCode() {
 		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(), new UnusedTokens());
 		return Boolean.TRUE.equals(Mono.fromSupplier(() -> CurrentLock.leases().contains(probe))
-			.contextWrite((context) -> add(context, List.of(probe)))
+			.contextWrite((context) -> ReactiveLeases.of(context).in(context, List.of(probe)))
 			.block());
 	}
 

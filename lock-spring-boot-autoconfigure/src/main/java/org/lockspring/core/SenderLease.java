@@ -171,16 +171,25 @@ final class SenderLease implements ManagedLease {
 
 	@Override
 	public void entering() {
-		if (!CurrentLock.leases().contains(this)) {
+		if (!CurrentLock.leases(key()).contains(this)) {
 			this.participants.forEach((participant) -> participant.entering(this));
 		}
 	}
 
 	@Override
 	public void left() {
-		if (!CurrentLock.leases().contains(this)) {
+		if (!CurrentLock.leases(key()).contains(this)) {
 			this.participants.forEach((participant) -> participant.leaving(this));
 		}
+	}
+
+	/** Bind the lease to this thread until the critical section ends. */
+	CurrentLock.Scope beginSection() {
+		CurrentLock.Scope binding = CurrentLock.bind(this);
+		return () -> {
+			binding.close();
+			left();
+		};
 	}
 
 	/** Return whether a transaction has committed under this lease. */

@@ -14,7 +14,6 @@ import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.util.Assert;
 
@@ -104,18 +103,17 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	private <T extends @Nullable Object, E extends Throwable> T executeAll(@Nullable String header,
 			Collection<String> resources, LockCallback<T, E> callback) throws E {
-		List<SenderLease> leases = leases(header, resources);
-		List<SenderLease> entered = leases.stream().filter((lease) -> !CurrentLock.leases().contains(lease)).toList();
+		LockedSection section = open(header, resources);
 		try {
-			claim(entered);
-			T result = call(entered, leases.get(leases.size() - 1), callback);
-			requireAccepted(leases, null);
-			return result;
+			claim(section.entering());
 		}
 		catch (Throwable ex) {
-			requireAccepted(leases, ex);
+			section.leave(ex);
 			throw ex;
 		}
+		T result = section.call(callback);
+		section.leave(null);
+		return result;
 	}
 
 	/** Claim the tokens. Blocks while the transactions of older holders are open. */
@@ -126,22 +124,12 @@ public final class SenderLocks implements AopInfrastructureBean {
 		});
 	}
 
-	private static <T extends @Nullable Object, E extends Throwable> T call(List<SenderLease> entered,
-			SenderLease innermost, LockCallback<T, E> callback) throws E {
-		if (entered.isEmpty()) {
-			return callback.doWithLock(innermost);
-		}
-		SenderLease outermost = entered.get(0);
-		try (CurrentLock.Scope leaving = outermost::left; CurrentLock.Scope binding = CurrentLock.bind(outermost)) {
-			return call(entered.subList(1, entered.size()), innermost, callback);
-		}
-	}
-
 	/**
-	 * Return the leases in the order of their names, in which all callers claim them. A
-	 * callback that runs inside another one uses its leases.
+	 * Return a critical section with the leases in the order of their names, in which all
+	 * callers claim them. A callback that runs inside another one uses its leases.
 	 */
-	List<SenderLease> leases(@Nullable String header, Collection<String> resources) {
+	LockedSection open(@Nullable String header, Collection<String> resources) {
+		Assert.notEmpty(resources, "A call under a sender's locks needs at least one resource");
 		Map<String, FencingToken> tokens;
 		try {
 			tokens = FencingTokenHeader.parse((header != null) ? header : "");
@@ -150,7 +138,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 			throw new SenderLockException(Reason.MALFORMED, String.join(", ", resources),
 					String.valueOf(ex.getMessage()), ex);
 		}
-		return resources.stream().distinct().sorted().map((resource) -> {
+		return LockedSection.ofSender(resources.stream().distinct().sorted().map((resource) -> {
 			FencingToken token = tokens.get(resource);
 			if (token == null) {
 				throw new SenderLockException(Reason.MISSING, resource,
@@ -160,54 +148,14 @@ public final class SenderLocks implements AopInfrastructureBean {
 							.formatted(FencingTokenHeader.NAME, LockRequest.describe(resource)),
 						null);
 			}
-			return CurrentLock.leases()
+			return CurrentLock.leases(resource)
 				.stream()
 				.filter((lease) -> lease instanceof SenderLease held && held.isOf(resource, token))
 				.map(SenderLease.class::cast)
 				.findFirst()
 				.orElseGet(() -> new SenderLease(resource, this.names.of(resource), token, this.participants.get(),
 						this.unusedTokens));
-		}).toList();
-	}
-
-	private static void requireAccepted(List<SenderLease> leases, @Nullable Throwable failure) {
-		RuntimeException refusal = refusal(leases, failure);
-		if (refusal != null) {
-			throw refusal;
-		}
-	}
-
-	/**
-	 * Return the exception for the sender if a guard has refused a token, even if the
-	 * callback has ignored that, or has failed for another reason because of it.
-	 * @param failure the exception of the callback; {@code null} if it has returned
-	 * @return {@code null} if the guards have accepted all tokens
-	 */
-	static @Nullable RuntimeException refusal(List<SenderLease> leases, @Nullable Throwable failure) {
-		if (failure instanceof SenderLockException || failure instanceof LockOutcomeUnknownException) {
-			// A callback inside this one has refused the sender
-			return (RuntimeException) failure;
-		}
-		for (SenderLease lease : leases) {
-			Throwable refusal = lease.refusal();
-			if (refusal == null && failure instanceof StaleFencingTokenException stale
-					&& stale.getPresented().equals(lease.fencingToken())) {
-				refusal = stale;
-			}
-			if (refusal != null) {
-				String message = String.valueOf(refusal.getMessage());
-				RuntimeException refused = leases.stream().noneMatch(SenderLease::hasCommitted)
-						? new SenderLockException(Reason.STALE, lease.key(), message, refusal)
-						: new LockOutcomeUnknownException(message
-								+ ". An earlier transaction of the same call has committed. Check the data before the "
-								+ "sender begins anew, or do everything in one transaction", refusal);
-				if (failure != null && !failure.equals(refusal)) {
-					refused.addSuppressed(failure);
-				}
-				return refused;
-			}
-		}
-		return null;
+		}).toList());
 	}
 
 }

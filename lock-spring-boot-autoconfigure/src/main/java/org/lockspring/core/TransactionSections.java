@@ -38,9 +38,13 @@ final class TransactionSections {
 		this.names = StoredNames.inTransactions(settings.namespace());
 	}
 
+	/**
+	 * Run a callback under the locks.
+	 * @param begun notified right before the callback runs
+	 */
 	@SuppressWarnings("unchecked") // the callback throws nothing but E
-	<T extends @Nullable Object, E extends Throwable> T execute(List<LockRequest> requests, LockCallback<T, E> callback)
-			throws E {
+	<T extends @Nullable Object, E extends Throwable> T execute(List<LockRequest> requests, LockCallback<T, E> callback,
+			Runnable begun) throws E {
 		SortedMap<String, LockRequest> missing = new TreeMap<>();
 		requests.forEach((request) -> missing.put(this.names.of(request.key()), this.settings.complete(request)));
 		LockLease held = null;
@@ -52,9 +56,10 @@ final class TransactionSections {
 		}
 		try {
 			if (held != null && missing.isEmpty()) {
+				begun.run();
 				return callback.doWithLock(held);
 			}
-			return acquire(missing, callback);
+			return acquire(missing, callback, begun);
 		}
 		catch (Throwable ex) {
 			throw (E) ex;
@@ -63,7 +68,7 @@ final class TransactionSections {
 
 	/** Acquire the locks. They are held until the transaction ends that this begins. */
 	private <T extends @Nullable Object, E extends Throwable> T acquire(SortedMap<String, LockRequest> requests,
-			LockCallback<T, E> callback) throws Throwable {
+			LockCallback<T, E> callback, Runnable begun) throws Throwable {
 		List<Consumer<LeaseEvent>> observers = requests.values()
 			.stream()
 			.map((request) -> LeaseObservers.observe(this.participants, request, "transaction"))
@@ -76,6 +81,7 @@ final class TransactionSections {
 			return this.locks.execute((callback instanceof MethodCallback<T, E> call)
 					? new TransactionLocks.Call(call.method(), call.type()) : null, requests, (tokens) -> {
 						acquired.set(true);
+						begun.run();
 						observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
 						return run(requests, tokens, leases, callback);
 					});

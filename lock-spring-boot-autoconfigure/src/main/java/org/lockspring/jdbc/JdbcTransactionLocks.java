@@ -18,7 +18,6 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.NotLockedException.Kind;
-
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
@@ -160,10 +159,10 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		if (LockFailure.isConflict(ex)) {
 			return new NotLockedException(ex, Kind.CONFLICT, first);
 		}
-		return new NotLockedException(
-				new LockNotAcquiredException("Lock %s is held elsewhere and was not obtained within %d ms"
-					.formatted(request.description(), Objects.requireNonNull(request.waitTime()).toMillis())),
-				Kind.BUSY, first);
+		return new NotLockedException(new LockNotAcquiredException(
+				"Lock %s is held elsewhere and was not obtained within %d ms".formatted(request.description(),
+						Objects.requireNonNull(request.waitTime()).toMillis()),
+				request.key(), null), Kind.BUSY, first);
 	}
 
 	/**

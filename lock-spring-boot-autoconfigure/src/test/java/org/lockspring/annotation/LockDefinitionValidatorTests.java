@@ -5,7 +5,6 @@ import java.lang.annotation.RetentionPolicy;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
@@ -17,8 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
-import reactor.core.publisher.Mono;
-
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
@@ -104,7 +101,7 @@ class LockDefinitionValidatorTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(classes = { CorrectPermits.class, ReactivePermits.class, DifferentPermits.class, NoPermits.class })
+	@ValueSource(classes = { CorrectPermits.class, DifferentPermits.class, NoPermits.class })
 	void permitsThatCannotWorkAreRefused(Class<?> type) {
 		Locks.application(type)
 			.run((context) -> assertThat(Locks.refusal(context)).hasMessageContaining(NAME + type.getSimpleName())
@@ -194,15 +191,6 @@ class LockDefinitionValidatorTests {
 
 		@DistributedLock(key = "x", permits = 2, mode = LockMode.CORRECTNESS)
 		public void run() {
-		}
-
-	}
-
-	static class ReactivePermits {
-
-		@DistributedLock(key = "x", permits = 2)
-		public Mono<String> run() {
-			return Mono.empty();
 		}
 
 	}

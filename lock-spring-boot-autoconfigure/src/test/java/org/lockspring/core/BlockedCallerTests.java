@@ -2,7 +2,6 @@ package org.lockspring.core;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 
 import org.junit.jupiter.api.Test;
 
@@ -19,22 +18,21 @@ class BlockedCallerTests {
 	@Test
 	void taskRunsAlthoughTheAnswerIsThere() throws InterruptedException {
 		this.caller.execute(() -> this.done.add("task"));
-		this.caller.await(CompletableFuture.completedFuture("refused"), () -> this.done.add("cancelled"));
+		this.caller.await(() -> true, () -> this.done.add("cancelled"));
 		assertThat(this.done).containsExactly("task");
 	}
 
 	@Test
 	void taskThatComesAfterTheAnswerRunsAtOnce() throws InterruptedException {
-		this.caller.await(CompletableFuture.completedFuture("refused"), () -> this.done.add("cancelled"));
+		this.caller.await(() -> true, () -> this.done.add("cancelled"));
 		this.caller.execute(() -> this.done.add("task"));
 		assertThat(this.done).containsExactly("task");
 	}
 
 	@Test
 	void interruptedCallerIsCancelledBeforeItsLastTask() {
-		CompletableFuture<String> answer = new CompletableFuture<>();
 		Thread.currentThread().interrupt();
-		assertThatExceptionOfType(InterruptedException.class).isThrownBy(() -> this.caller.await(answer, () -> {
+		assertThatExceptionOfType(InterruptedException.class).isThrownBy(() -> this.caller.await(() -> false, () -> {
 			this.done.add("cancelled");
 			this.caller.execute(() -> this.done.add("task"));
 		}));

@@ -50,6 +50,16 @@ class LeaseEndTests {
 		assertThat(kept.ttl()).isBetween(Duration.ofMinutes(25), Duration.ofMinutes(26));
 	}
 
+	/** The answer "expired" would report a loss to a holder that has lost nothing. */
+	@Test
+	void releaseAfterMinHoldDoesNotOvertakeTheRequestThatKeepsTheEntry() {
+		long end = Duration.ofMinutes(30).toNanos();
+		Effect.Renew kept = effect(Effect.Renew.class, new Event.Leave(this.caller, true), end - 1);
+		assertThat(this.line.on(new Event.Tick(), end)).isEmpty();
+		assertThat(this.line.on(new Event.Renewed(kept, end - 1, Ownership.HELD), end + 1)).singleElement()
+			.isInstanceOf(Effect.Release.class);
+	}
+
 	private <T extends Effect> T effect(Class<T> type, Event event, long now) {
 		return this.line.on(event, now).stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
 	}

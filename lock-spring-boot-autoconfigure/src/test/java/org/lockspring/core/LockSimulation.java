@@ -12,8 +12,9 @@ import java.util.function.LongFunction;
 
 /**
  * One simulated run: a store, up to four processes that want the same lock, and a network
- * between them. The processes use the real {@link LockLine}. Time is a number of
- * nanoseconds, and one seed determines everything that happens.
+ * between them. The processes run the real engine, from {@link Sections} down to the
+ * interface of the backend. Time is a number of nanoseconds, and one seed determines
+ * everything that happens.
  */
 final class LockSimulation {
 
@@ -67,6 +68,12 @@ final class LockSimulation {
 			.flatMap((violation) -> new LockSimulation(seed, new SimulationHistory(true)).run());
 	}
 
+	static String history(long seed) {
+		LockSimulation simulation = new LockSimulation(seed, new SimulationHistory(true));
+		simulation.run();
+		return simulation.history.toString();
+	}
+
 	/** Return the changes of state in one run, as a diagram writes them. */
 	static Set<String> transitions(long seed) {
 		LockSimulation simulation = new LockSimulation(seed, new SimulationHistory(false));
@@ -77,7 +84,7 @@ final class LockSimulation {
 	private Optional<String> run() {
 		try {
 			this.conditions.begin();
-			while (!this.actions.isEmpty()) {
+			while (!this.actions.isEmpty() && this.rules.violation() == null) {
 				Action action = this.actions.remove();
 				this.now = action.time();
 				action.task().run();
@@ -85,13 +92,13 @@ final class LockSimulation {
 				this.rules.require(this.count < MAX_ACTIONS, "The processes come to rest");
 			}
 			this.rules.checkEnd();
-			return Optional.empty();
 		}
-		catch (AssertionError | RuntimeException ex) {
-			String rule = (ex instanceof AssertionError) ? ex.getMessage() : ex + " at " + ex.getStackTrace()[0];
-			return Optional.of("Seed %d violates a rule at %.3f ms: %s%n%s".formatted(this.seed,
-					(double) this.now / MILLIS, rule, this.history));
+		catch (RuntimeException ex) {
+			this.rules.require(false, "%s at %s", ex, ex.getStackTrace()[0]);
 		}
+		return Optional.ofNullable(this.rules.violation())
+			.map((rule) -> "Seed %d violates a rule at %.3f ms: %s%n%s".formatted(this.seed, (double) this.now / MILLIS,
+					rule, this.history));
 	}
 
 	long now() {

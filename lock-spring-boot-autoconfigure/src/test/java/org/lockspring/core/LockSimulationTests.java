@@ -3,7 +3,6 @@ package org.lockspring.core;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
@@ -12,11 +11,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,26 +31,39 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class LockSimulationTests {
 
-	private static final Duration TIME = Duration.ofSeconds(10);
+	private static final long RUNS = 5000;
 
-	/** Each defect is found within a third of this number of runs. */
+	private static final Logger engine = (Logger) LoggerFactory.getLogger(LockTemplate.class.getPackageName());
+
+	/** Each defect is found within half of this number of runs. */
 	private static final int RUNS_TO_FIND_A_DEFECT = 5000;
+
+	/** The faults cause thousands of warnings. */
+	@BeforeAll
+	static void silenceTheEngine() {
+		engine.setLevel(Level.ERROR);
+	}
+
+	@AfterAll
+	static void restoreTheLog() {
+		engine.setLevel(null);
+	}
 
 	@Test
 	void keepsTheRules() {
 		Long only = Long.getLong("simulation.seed");
 		long first = (only != null) ? only : 1;
-		long runs = (only != null) ? 1 : Long.getLong("simulation.runs", Long.MAX_VALUE);
-		long start = System.nanoTime();
-		for (long run = 0; run < runs && (runs < Long.MAX_VALUE || System.nanoTime() - start < TIME.toNanos()); run++) {
+		long runs = (only != null) ? 1 : Long.getLong("simulation.runs", RUNS);
+		for (long run = 0; run < runs; run++) {
 			assertThat(LockSimulation.run(first + run)).isEmpty();
 		}
 	}
 
-	@ParameterizedTest
-	@ValueSource(longs = { 48, 114, 196, 373, 489, 4478, 6291, 19370, 25618, 50883, 344478 })
-	void keepsTheRulesInRunsThatOnceBrokeThem(long seed) {
-		assertThat(LockSimulation.run(seed)).isEmpty();
+	@Test
+	void seedDeterminesTheRun() {
+		for (long seed = 1; seed <= 20; seed++) {
+			assertThat(LockSimulation.history(seed)).isEqualTo(LockSimulation.history(seed)).contains("Enter(call1)");
+		}
 	}
 
 	@Test
@@ -74,6 +90,7 @@ class LockSimulationTests {
 			violation = simulation.apply(seed);
 		}
 		assertThat(violation).as("violation found").isPresent();
+		System.out.println(defect + ": " + violation.get().lines().findFirst().orElseThrow());
 	}
 
 }

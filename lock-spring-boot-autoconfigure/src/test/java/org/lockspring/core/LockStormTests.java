@@ -18,10 +18,10 @@ import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RespConnection;
 import org.lockspring.testing.UsesServer;
-
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.test.util.ReflectionTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -141,7 +141,8 @@ class LockStormTests {
 			this.template.close();
 			this.backend.close();
 			this.connections.destroy();
-			ThreadPoolExecutor threads = (ThreadPoolExecutor) this.template.blocking();
+			ThreadPoolExecutor threads = (ThreadPoolExecutor) ReflectionTestUtils.getField(this.template.scheduler(),
+					"pool");
 			await().until(() -> threads.getPoolSize() == 0);
 		}
 

@@ -10,15 +10,14 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.lockspring.backend.LockBackend;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.backend.LockBackend;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
-
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -83,7 +82,7 @@ class ManyKeysTests {
 					(lease) -> null);
 		}
 		Object store = backend;
-		await().untilAsserted(() -> assertThat(map(field(template, "lines"), "lines")).isEmpty());
+		await().untilAsserted(() -> assertThat(map(template.sections().engine().lines(), "lines")).isEmpty());
 		if (connections == null) {
 			assertThat(map(store, "entries")).isEmpty();
 		}

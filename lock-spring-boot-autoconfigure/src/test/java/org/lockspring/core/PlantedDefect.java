@@ -1,8 +1,8 @@
 package org.lockspring.core;
 
 /**
- * A mistake in {@link LockLine} or {@link Fairness} that the simulation must find. Each
- * replaces one snippet of the source code by another.
+ * A mistake in the engine that the simulation must find. Each replaces one snippet of the
+ * source code by another.
  */
 enum PlantedDefect {
 
@@ -23,8 +23,7 @@ enum PlantedDefect {
 
 	LATE_GRANT_IS_ACCEPTED(LockLine.class, "if (this.now >= end) {", "if (false) {"),
 
-	UNANSWERED_HANDOVER_LEAVES_THE_OLD_ENTRY(LockLine.class,
-			"release(request.replaced().attempt(), request.replaced().entry());", ""),
+	UNANSWERED_HANDOVER_LEAVES_THE_OLD_ENTRY(LockLine.class, "releaseReplaced(request.replaced());", ""),
 
 	UNANSWERED_REQUEST_LEAVES_AN_ENTRY(LockLine.class, "if (answered.failure() instanceof LockException) {",
 			"if (false) {"),
@@ -81,7 +80,29 @@ enum PlantedDefect {
 	MAX_HOLD_IS_REPORTED_AGAIN(LockLine.class, "if (this.renewUntil > 0) {", "if (true) {"),
 
 	FORMER_TTL_REPLACES_A_SHORTER_ONE(LockLine.class, "held.renewed(ttl, Math.min(",
-			"held.renewed(held.ttl(), Math.min(");
+			"held.renewed(held.ttl(), Math.min("),
+
+	RELEASE_OVERTAKES_THE_REQUEST_TO_KEEP_THE_ENTRY(LockLine.class, "removal.prolonging.add(removal.kept);", ""),
+
+	VALIDITY_OF_A_RENEWAL_BEGINS_WITH_THE_ANSWER(LockLines.class, "new Event.Renewed(request, sentAt, found)",
+			"new Event.Renewed(request, this.scheduler.now(), found)"),
+
+	DRIVER_DOES_NOT_REPEAT_A_FAILED_RELEASE(LockLines.class, "boolean retry = failure != null &&",
+			"boolean retry = false &&"),
+
+	DRIVER_DOES_NOT_WITHDRAW_AFTER_A_LOST_ANSWER(LockLines.class, "backend(attempt).withdraw(attempt)",
+			"CompletableFuture.completedFuture(true)"),
+
+	HOLDER_IS_NOT_TOLD_OF_ITS_LOSS(LockLines.class, "holding(lose.caller()).lose(lose.found(), executor);", ""),
+
+	TIMER_IGNORES_AN_EARLIER_TIME(LockTimer.class, "if (time < this.next) {",
+			"if (this.next == NEVER && time < NEVER) {"),
+
+	LATE_GRANT_OF_A_CANCELLED_CALLER_IS_KEPT(Waiter.class, "else if (before == State.GRANTED) {", "else if (false) {"),
+
+	USED_LEASE_HAS_NO_MIN_HOLD(HeldLease.class, "leave(this, this.entry, this.used)", "leave(this, this.entry, false)"),
+
+	INNER_SECTION_RELEASES_THE_LOCK(HeldLease.class, "(count > 0) ? count + 1 : count", "count");
 
 	private final Class<?> type;
 

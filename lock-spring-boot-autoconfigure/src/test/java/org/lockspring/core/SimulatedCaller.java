@@ -1,19 +1,22 @@
 package org.lockspring.core;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CancellationException;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
 import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.backend.LockEntry;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockLine.Event;
 
 /**
  * One call that wants the lock. During its critical section, it checks its lease, extends
  * it, enters the lock again, and writes to a resource.
  */
-final class SimulatedCaller implements LockLine.Caller {
+final class SimulatedCaller {
 
 	private final LockSimulation simulation;
 
@@ -23,14 +26,10 @@ final class SimulatedCaller implements LockLine.Caller {
 
 	private final LockRequest request;
 
-	private final long deadline;
-
 	/** What the thread does after this call. */
 	private final Runnable next;
 
-	private @Nullable LockEntry entry;
-
-	private boolean answered;
+	private @Nullable HeldLease lease;
 
 	private boolean cancelled;
 
@@ -51,28 +50,22 @@ final class SimulatedCaller implements LockLine.Caller {
 		this.simulation = simulation;
 		this.process = process;
 		this.name = name;
-		this.request = request;
-		this.deadline = process.clock() + request.waitTime().toNanos();
+		this.request = request.withCaller(name);
 		this.next = next;
 		this.longestTtl = request.ttl();
 	}
 
-	@Override
-	public LockRequest request() {
+	LockRequest request() {
 		return this.request;
-	}
-
-	@Override
-	public long deadline() {
-		return this.deadline;
 	}
 
 	SimulatedProcess process() {
 		return this.process;
 	}
 
-	boolean isAnswered() {
-		return this.answered;
+	/** Return whether the critical section has begun. */
+	boolean hasWorked() {
+		return this.lease != null;
 	}
 
 	/** Return whether the caller has demanded a ttl before and still waits for it. */
@@ -80,42 +73,44 @@ final class SimulatedCaller implements LockLine.Caller {
 		return this.extendingSince <= time && !this.lost && !this.closed;
 	}
 
-	boolean isClosed() {
-		return this.closed;
-	}
-
 	void enter() {
+		this.process.add(this);
 		this.simulation.rules.expectAnswer(this);
-		this.process.on(new Event.Enter(this));
+		AsyncCaller caller = new AsyncCaller(this.process);
+		PendingSection pending = open(caller);
+		caller.whenDone(pending::isDone, () -> answered(pending));
 		if (this.simulation.chance(this.simulation.conditions.cancels)) {
-			this.process.after(this.simulation.between(0, this.request.waitTime().toNanos()), this::cancel);
+			this.process.after(this.simulation.between(0, this.request.waitTime().toNanos()), () -> {
+				this.cancelled = true;
+				pending.cancel();
+			});
 		}
 	}
 
-	private void cancel() {
-		this.cancelled = true;
-		if (!this.answered) {
-			this.process.on(new Event.Cancel(this));
-		}
+	private PendingSection open(SectionCaller caller) {
+		Sections sections = this.process.sections;
+		return sections.open(
+				SectionRequest.of(sections.engine(), List.of(this.request), SectionRequest.Use.CALLBACK, true), caller);
 	}
 
-	void grant(LockEntry entry) {
+	private void answered(PendingSection pending) {
+		LockedSection section;
+		try {
+			section = pending.get();
+		}
+		catch (LockNotAcquiredException | LockUnavailableException | CancellationException ex) {
+			this.simulation.rules.require(this.cancelled || !(ex instanceof CancellationException),
+					"Only its own cancellation ends the wait of %s", this);
+			this.simulation.rules.checkAnswer(this, ex instanceof LockNotAcquiredException);
+			this.next.run();
+			return;
+		}
 		this.simulation.rules.checkAnswer(this, false);
-		this.answered = true;
+		section.use();
 		this.aliveSince = this.simulation.now();
-		this.entry = entry;
-		if (this.cancelled) {
-			leave(false);
-		}
-		else {
-			work(this.simulation.now() + this.simulation.conditions.sectionLength());
-		}
-	}
-
-	void refuse(@Nullable Throwable reason) {
-		this.simulation.rules.checkAnswer(this, reason == null && !this.cancelled);
-		this.answered = true;
-		this.next.run();
+		this.lease = (HeldLease) section.lease();
+		var unused = this.lease.loss().thenRun(() -> this.lost = true);
+		work(this.simulation.now() + this.simulation.conditions.sectionLength());
 	}
 
 	/** Continue the critical section. It does not always end when the lease is lost. */
@@ -123,7 +118,7 @@ final class SimulatedCaller implements LockLine.Caller {
 		long rest = end - this.simulation.now();
 		long pause = this.simulation.between(0, this.simulation.conditions.ttl / 2);
 		if (pause >= rest || this.simulation.chance(0.2) || (this.lost && this.simulation.chance(0.5))) {
-			this.process.after(Math.max(0, rest), () -> leave(true));
+			this.process.after(Math.max(0, rest), this::leave);
 			return;
 		}
 		this.process.after(pause, () -> {
@@ -136,39 +131,52 @@ final class SimulatedCaller implements LockLine.Caller {
 
 	/** Use the lock or end the critical section while a renewal is under way. */
 	void interfere() {
-		if (this.entry != null && !this.closed) {
+		if (this.lease != null && !this.closed) {
 			if (this.simulation.chance(0.5)) {
 				useLock();
 			}
 			else {
-				leave(true);
+				leave();
 			}
 		}
 	}
 
 	private void useLock() {
-		boolean valid = this.process.remaining(this) > 0;
+		boolean valid = this.lease.isValid();
+		this.simulation.rules.require(valid == (this.process.remaining(this.lease) > 0),
+				"The lease of %s knows whether it is valid", this);
 		if (valid && this.request.mode() == LockMode.CORRECTNESS) {
 			long delay = this.simulation.network.latency();
-			this.simulation.after(delay, () -> this.simulation.rules.write(this, this.entry.fencingToken()));
+			this.simulation.after(delay, () -> this.simulation.rules.write(this, this.lease.fencingToken()));
 		}
 		if (valid && this.extendingSince == Long.MAX_VALUE && this.simulation.chance(0.5)) {
 			this.extendingSince = this.simulation.now();
 			this.simulation.rules.expectExtension(this);
 			extend(this.simulation.conditions.otherTtl());
 		}
-		else if (this.simulation.chance(0.1)) {
-			// The lock is entered again
-			extend(null);
+		else if (valid && this.simulation.chance(0.1)) {
+			reenter();
 		}
 	}
 
-	private void extend(@Nullable Duration ttl) {
+	private void reenter() {
 		this.aliveSince = this.simulation.now();
-		if (ttl != null && ttl.compareTo(this.longestTtl) > 0) {
+		try (CurrentLock.Scope scope = CurrentLock.bind(this.lease)) {
+			PendingSection inner = open(new AsyncCaller(this.process));
+			this.simulation.rules.require(inner.isDone(), "%s re-enters its lock without waiting", this);
+			// Unlike the section, the lease never blocks the only thread of the simulation
+			var unused = ((HeldLease) inner.get().lease()).drop();
+			this.simulation.rules.require(this.lease.isValid(), "%s keeps the lock after an inner section", this);
+		}
+	}
+
+	private void extend(Duration ttl) {
+		this.aliveSince = this.simulation.now();
+		if (ttl.compareTo(this.longestTtl) > 0) {
 			this.longestTtl = ttl;
 		}
-		this.process.on(new Event.Extend(this, ttl, null));
+		long sentAt = this.process.now();
+		var unused = this.lease.requestExtension(ttl, null).whenComplete((found, ex) -> extended(ttl, sentAt, found));
 	}
 
 	long aliveSince() {
@@ -184,32 +192,25 @@ final class SimulatedCaller implements LockLine.Caller {
 	}
 
 	/** The store has answered a request for another ttl. */
-	void extended(Duration ttl, long sentAt, @Nullable Ownership found) {
+	private void extended(Duration ttl, long sentAt, @Nullable Ownership found) {
 		this.extendingSince = Long.MAX_VALUE;
 		this.aliveSince = this.simulation.now();
 		if (found == Ownership.HELD && !this.closed) {
-			this.simulation.rules.checkExtension(this, sentAt + ttl.toNanos());
+			this.simulation.rules.checkExtension(this, this.lease, sentAt + ttl.toNanos());
 			long extendedAt = this.aliveSince;
 			this.process.after(3 * LockSimulation.MILLIS, () -> {
 				if (this.aliveSince == extendedAt) {
-					this.simulation.rules.checkExtension(this, sentAt + ttl.toNanos());
+					this.simulation.rules.checkExtension(this, this.lease, sentAt + ttl.toNanos());
 				}
 			});
 		}
 	}
 
-	void lose() {
-		this.lost = true;
-	}
-
-	private void leave(boolean used) {
-		if (this.closed) {
-			return;
+	private void leave() {
+		if (!this.closed) {
+			this.closed = true;
+			var unused = this.lease.drop().thenRun(this.next);
 		}
-		this.closed = true;
-		this.simulation.rules.left(this, used);
-		this.process.on(new Event.Leave(this, used));
-		this.next.run();
 	}
 
 	@Override

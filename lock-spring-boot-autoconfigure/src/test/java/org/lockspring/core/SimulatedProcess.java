@@ -1,32 +1,41 @@
 package org.lockspring.core;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockUnavailableException;
-import org.lockspring.backend.LockAttempt;
-import org.lockspring.backend.LockEntry;
-import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockLine.Effect;
 import org.lockspring.core.LockLine.Event;
 
 /**
- * One process, with a clock and a {@link LockLine} of its own. It carries out the effects
- * as {@link LockLines} does.
+ * One process, which runs the real engine. It provides the clock, the timer and the
+ * threads, and watches what the line of the lock decides.
  */
-final class SimulatedProcess {
+final class SimulatedProcess implements LockScheduler {
 
-	private static final LockUnavailableException NO_ANSWER = new LockUnavailableException("No answer", null, true);
+	private static final LockSettings SETTINGS = new LockSettings("app");
+
+	private static final StoredNames NAMES = new StoredNames("app");
 
 	private final LockSimulation simulation;
 
 	private final String name;
 
-	final LockLine line;
+	final SimulatedBackend backend;
+
+	final Sections sections;
+
+	/** The latest line. The engine forgets a line that is idle. */
+	LockLine line;
+
+	private final Map<String, SimulatedCaller> callers = new HashMap<>();
 
 	private final SimulatedClock clock;
 
@@ -47,23 +56,60 @@ final class SimulatedProcess {
 
 	private long pausedTime;
 
-	/** When the timer sends the next tick. */
-	private long tickAt = Long.MAX_VALUE;
-
 	SimulatedProcess(LockSimulation simulation, String name) {
 		this.simulation = simulation;
 		this.name = name;
-		SimulationConditions conditions = simulation.conditions;
 		this.clock = new SimulatedClock(simulation);
-		this.line = new LockLine("lock",
-				new LockLine.Rules(conditions.handOver, () -> this.name + "." + ++this.owners, simulation::random));
+		this.backend = new SimulatedBackend(simulation, this);
+		LockLine.Rules rules = new LockLine.Rules(simulation.conditions.handOver, () -> this.name + "." + ++this.owners,
+				simulation::random);
+		this.line = new LockLine("unused", rules);
+		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
+				(lock) -> this.line = new WatchedLine(lock, rules, simulation, this), this, this);
+		this.sections = new Sections(new LockEngine(lines, this, SETTINGS, List.of(), (event) -> {
+		}, new UnusedTokens()));
+	}
+
+	void add(SimulatedCaller caller) {
+		this.callers.put(caller.request().caller(), caller);
+	}
+
+	SimulatedCaller caller(LockLine.Holder holder) {
+		return this.callers.get(holder.request().caller());
 	}
 
 	// Time
 
-	/** Return what the clock of this process shows. */
-	long clock() {
+	@Override
+	public long now() {
 		return this.clock.now();
+	}
+
+	@Override
+	public void execute(Runnable task) {
+		boolean slow = this.simulation.chance(this.simulation.conditions.slowThreads);
+		after(slow ? this.simulation.between(0, 3 * LockSimulation.MILLIS) : 0, task);
+	}
+
+	@Override
+	public Future<?> schedule(long delay, Runnable task) {
+		CompletableFuture<Void> alarm = new CompletableFuture<>();
+		after(this.clock.realDuration(Math.max(0, delay)) + this.simulation.between(1, LockSimulation.MILLIS / 10),
+				() -> {
+					if (alarm.complete(null)) {
+						task.run();
+					}
+				});
+		return alarm;
+	}
+
+	@Override
+	public double random() {
+		return this.simulation.random();
+	}
+
+	@Override
+	public void close() {
 	}
 
 	boolean hasFaultyClock() {
@@ -102,7 +148,6 @@ final class SimulatedProcess {
 	void crash() {
 		this.simulation.history.add(this.simulation.now(), this, "crash");
 		this.running = false;
-		this.simulation.store.stopListening(this);
 	}
 
 	boolean isRunning() {
@@ -119,27 +164,18 @@ final class SimulatedProcess {
 
 	// Events
 
-	void on(Event event) {
-		LockLine.State before = this.line.state();
-		List<Effect> effects = this.line.on(event, clock());
-		if (before != this.line.state()) {
-			this.simulation.transitions.add(before + " --> " + this.line.state());
-		}
-		this.simulation.history.add(this.simulation.now(), this, event, effects, this.line.state());
+	void handled(Event event, List<Effect> effects) {
 		if (event instanceof Event.Released released && Boolean.TRUE.equals(released.gone())) {
 			this.releasing.remove(released.attempt().owner());
 		}
 		for (Effect effect : effects) {
 			remember(effect);
 			this.simulation.rules.checkEffect(this, effect);
-			if (this.simulation.chance(this.simulation.conditions.slowThreads)) {
-				after(this.simulation.between(0, 3 * LockSimulation.MILLIS), () -> carryOut(effect));
-			}
-			else {
-				after(0, () -> carryOut(effect));
+			if (effect instanceof Effect.Renew renew && this.simulation.chance(0.1)) {
+				// Most mistakes need another event at this moment
+				after(this.simulation.network.latency(), caller(renew.caller())::interfere);
 			}
 		}
-		wakeBy(this.line.next());
 		if (this.simulation.chance(this.simulation.conditions.pauses)) {
 			// Some requests are on their way by then
 			after(this.simulation.between(0, LockSimulation.MILLIS),
@@ -176,110 +212,19 @@ final class SimulatedProcess {
 		};
 	}
 
-	/** Return how long a lease is valid, and end it if it is over. */
-	long remaining(SimulatedCaller caller) {
-		long remaining = this.line.remaining(caller, clock());
-		if (remaining == 0 && caller.equals(this.line.holder())) {
-			on(new Event.Tick());
-			return this.line.remaining(caller, clock());
-		}
-		return remaining;
+	/** Return how long a lease is valid, without ending one that is over. */
+	long remaining(HeldLease lease) {
+		return this.line.remaining(lease, now());
 	}
 
 	/** Return the real time at which a lease ends. */
-	long end(SimulatedCaller caller) {
-		return this.simulation.now() + this.clock.realDuration(this.line.remaining(caller, clock()));
+	long end(HeldLease lease) {
+		return this.simulation.now() + this.clock.realDuration(remaining(lease));
 	}
 
 	/** Return whether the line will act before a lease ends. */
-	boolean actsBeforeEnd(SimulatedCaller caller) {
-		return this.line.next() < clock() + this.line.remaining(caller, clock());
-	}
-
-	private void wakeBy(long time) {
-		if (time < this.tickAt) {
-			this.tickAt = time;
-			long delay = this.clock.realDuration(Math.max(0, time - clock()));
-			after(delay + this.simulation.between(0, LockSimulation.MILLIS / 10), () -> tick(time));
-		}
-	}
-
-	private void tick(long time) {
-		if (this.tickAt == time) {
-			this.tickAt = Long.MAX_VALUE;
-			if (this.line.next() <= clock()) {
-				on(new Event.Tick());
-			}
-			wakeBy(this.line.next());
-		}
-	}
-
-	// Effects
-
-	private void carryOut(Effect effect) {
-		if (effect instanceof Effect.Acquire acquire) {
-			acquire(acquire, (SimulatedCaller) acquire.caller());
-		}
-		else if (effect instanceof Effect.Renew renew) {
-			renew(renew, (SimulatedCaller) renew.caller());
-		}
-		else if (effect instanceof Effect.Release release) {
-			release(release.attempt(), release.entry());
-		}
-		else if (effect instanceof Effect.Grant grant) {
-			((SimulatedCaller) grant.caller()).grant(grant.entry());
-		}
-		else if (effect instanceof Effect.Refuse refuse) {
-			((SimulatedCaller) refuse.caller()).refuse(refuse.reason());
-		}
-		else if (effect instanceof Effect.Lose lose) {
-			((SimulatedCaller) lose.caller()).lose();
-		}
-		else if (effect instanceof Effect.Listen listen && this.simulation.conditions.signals) {
-			this.simulation.after(this.simulation.network.latency(), () -> {
-				this.simulation.store.listen(this, () -> on(new Event.Signal()));
-				listen.subscription().complete(() -> this.simulation.store.stopListening(this));
-			});
-		}
-		else if (effect instanceof Effect.StopListening stop) {
-			stop.subscription().thenAccept((subscription) -> subscription.close());
-		}
-	}
-
-	private void acquire(Effect.Acquire request, SimulatedCaller caller) {
-		LockAttempt attempt = request.attempt();
-		String replaced = (request.replaced() != null) ? request.replaced().attempt().owner() : null;
-		if (replaced == null && caller.isAnswered()) {
-			on(new Event.Answered(attempt, null, new CancellationException(), clock()));
-			return;
-		}
-		long sentAt = clock();
-		this.simulation.network.send(this, () -> this.simulation.store.acquire(this, attempt, replaced),
-				(answer) -> on(new Event.Answered(attempt, answer, (answer == null) ? NO_ANSWER : null, sentAt)));
-	}
-
-	private void renew(Effect.Renew request, SimulatedCaller caller) {
-		long sentAt = clock();
-		if (!request.extension() && caller.isClosed()) {
-			return;
-		}
-		if (this.simulation.chance(0.1)) {
-			// Most mistakes need another event at this moment
-			after(this.simulation.network.latency(), caller::interfere);
-		}
-		this.simulation.network.send(this, () -> this.simulation.store.renew(request.attempt().owner(), request.ttl()),
-				(found) -> {
-					on(new Event.Renewed(request, sentAt, found));
-					if (request.extension()) {
-						caller.extended(request.ttl(), sentAt, found);
-					}
-				});
-	}
-
-	private void release(LockAttempt attempt, @Nullable LockEntry entry) {
-		this.simulation.network.send(this, () -> this.simulation.store.release(attempt.owner()),
-				(found) -> on(new Event.Released(attempt,
-						(found == null) ? null : Boolean.valueOf(entry != null || found == Ownership.HELD))));
+	boolean actsBeforeEnd(HeldLease lease) {
+		return this.line.next() < now() + remaining(lease);
 	}
 
 	@Override

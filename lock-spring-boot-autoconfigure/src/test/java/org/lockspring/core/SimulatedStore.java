@@ -24,7 +24,7 @@ final class SimulatedStore {
 
 	private final LockSimulation simulation;
 
-	private final Map<SimulatedProcess, Runnable> listeners = new LinkedHashMap<>();
+	private final Map<Runnable, SimulatedProcess> listeners = new LinkedHashMap<>();
 
 	private @Nullable Entry entry;
 
@@ -86,19 +86,19 @@ final class SimulatedStore {
 		if (found == Ownership.HELD) {
 			this.entry = null;
 			this.end = this.simulation.now();
-			this.listeners.forEach(this::signal);
+			this.listeners.forEach((listener, process) -> signal(process, listener));
 		}
 		this.simulation.history.add(this.simulation.now(), "store", "release " + owner, found);
 		return found;
 	}
 
 	void listen(SimulatedProcess process, Runnable listener) {
-		this.listeners.put(process, listener);
+		this.listeners.put(listener, process);
 		signal(process, listener);
 	}
 
-	void stopListening(SimulatedProcess process) {
-		this.listeners.remove(process);
+	void stopListening(Runnable listener) {
+		this.listeners.remove(listener);
 	}
 
 	private void signal(SimulatedProcess process, Runnable listener) {
@@ -185,12 +185,12 @@ final class SimulatedStore {
 
 		@Override
 		public CompletionStage<Ownership> renew(Duration ttl) {
-			throw new UnsupportedOperationException("The simulated process sends this request");
+			return this.process.backend.renew(this.owner, ttl);
 		}
 
 		@Override
 		public CompletionStage<Ownership> release() {
-			throw new UnsupportedOperationException("The simulated process sends this request");
+			return this.process.backend.release(this.owner);
 		}
 
 		@Override

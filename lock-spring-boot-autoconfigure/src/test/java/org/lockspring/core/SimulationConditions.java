@@ -92,7 +92,7 @@ final class SimulationConditions {
 	}
 
 	/** Return whether the lease of a caller is renewed until the caller leaves. */
-	boolean isRenewed(LockLine.Caller caller) {
+	boolean isRenewed(SimulatedCaller caller) {
 		return caller.request().autoRenew() && this.maxHold > this.ttl;
 	}
 

@@ -48,6 +48,9 @@ final class SimulationHistory {
 		if (value instanceof LockAttempt attempt) {
 			return attempt.owner();
 		}
+		if (value instanceof LockLine.Holder holder) {
+			return holder.request().caller();
+		}
 		if (value instanceof Hold hold) {
 			return "instead of " + hold.attempt().owner();
 		}

@@ -50,15 +50,22 @@ final class SimulationRules {
 	/** How often each process was granted the lock. */
 	private final Map<SimulatedProcess, Integer> shares = new LinkedHashMap<>();
 
+	private @Nullable String violation;
+
 	SimulationRules(LockSimulation simulation) {
 		this.simulation = simulation;
 		this.conditions = simulation.conditions;
 	}
 
+	/** Note a violation. The engine would catch an exception. */
 	void require(boolean condition, String rule, Object... arguments) {
-		if (!condition) {
-			throw new AssertionError(rule.formatted(arguments));
+		if (!condition && this.violation == null) {
+			this.violation = rule.formatted(arguments);
 		}
+	}
+
+	@Nullable String violation() {
+		return this.violation;
 	}
 
 	// Every caller is answered exactly once and in time
@@ -90,7 +97,7 @@ final class SimulationRules {
 	void checkAnswer(SimulatedCaller caller, boolean busy) {
 		Long since = this.waiting.remove(caller);
 		require(since != null, "%s is answered once", caller);
-		if (busy) {
+		if (busy && since != null) {
 			checkRefusal(caller, since);
 		}
 		this.latestAnswers.put(caller.process(), this.simulation.now());
@@ -113,18 +120,22 @@ final class SimulationRules {
 
 	void checkEffect(SimulatedProcess process, Effect effect) {
 		if (effect instanceof Effect.Grant grant) {
-			grant(new Hold((SimulatedCaller) grant.caller(), (SimulatedStore.Entry) grant.entry()));
+			Hold hold = new Hold(process.caller(grant.caller()), (HeldLease) process.line.holder(),
+					(SimulatedStore.Entry) grant.entry());
+			grant(hold);
+			hold.lease.loss().thenRun(() -> lost(hold));
 			this.shares.merge(process, 1, Integer::sum);
 		}
-		else if (effect instanceof Effect.Lose lose) {
-			boolean held = this.holds.removeIf((hold) -> hold.caller.equals(lose.caller()));
-			require(held || ((SimulatedCaller) lose.caller()).isClosed(), "%s loses the lock once", lose.caller());
-			require(!this.conditions.calm || !this.conditions.isRenewed(lose.caller()),
-					"%s does not lose a lease that is renewed", lose.caller());
-		}
 		else if (effect instanceof Effect.StopRenewing stop) {
-			reportMaxHold((SimulatedCaller) stop.caller());
+			reportMaxHold(process.caller(stop.caller()));
 		}
+		require(!(effect instanceof Effect.Abandon), "No event fails: %s", effect);
+	}
+
+	private void lost(Hold hold) {
+		this.holds.remove(hold);
+		require(!this.conditions.calm || !this.conditions.isRenewed(hold.caller),
+				"%s does not lose a lease that is renewed", hold.caller);
 	}
 
 	private void reportMaxHold(SimulatedCaller caller) {
@@ -137,7 +148,7 @@ final class SimulationRules {
 	}
 
 	private void grant(Hold hold) {
-		long ttl = hold.caller.ttl().toNanos();
+		long ttl = hold.lease.ttl().toNanos();
 		require(hold.remaining() > (this.conditions.calm ? ttl / 2 : 0), "%s gets a valid lease", hold.caller);
 		Hold before = this.latest;
 		// The request that keeps an entry for minHold may get lost, and is not repeated
@@ -157,10 +168,10 @@ final class SimulationRules {
 	}
 
 	/** The critical section of a caller has ended. */
-	void left(SimulatedCaller caller, boolean used) {
+	void left(SimulatedCaller caller) {
 		for (Hold hold : this.holds) {
 			if (hold.caller.equals(caller)) {
-				hold.minHold = (used && hold.remaining() > 0) ? caller.request().minHold().toNanos() : 0;
+				hold.minHold = (caller.hasWorked() && hold.remaining() > 0) ? caller.request().minHold().toNanos() : 0;
 				hold.leftAt = this.simulation.now();
 			}
 		}
@@ -198,11 +209,11 @@ final class SimulationRules {
 		}
 		require(hold.invalidSince == Long.MAX_VALUE, "The lease of %s does not become valid again", caller);
 		if (!hold.isExcused()) {
-			require(this.simulation.store.keeps(hold.entry, caller.process().end(caller)),
+			require(this.simulation.store.keeps(hold.entry, caller.process().end(hold.lease)),
 					"The store keeps the entry of %s until the lease ends", caller);
 			require(now < caller.latestEnd(hold.since) + TOLERANCE, "The lease of %s is not renewed forever", caller);
 			require(!this.conditions.calm || !this.conditions.isRenewed(caller)
-					|| caller.process().actsBeforeEnd(caller), "The lease of %s is renewed before it ends", caller);
+					|| caller.process().actsBeforeEnd(hold.lease), "The lease of %s is renewed before it ends", caller);
 		}
 		return true;
 	}
@@ -220,10 +231,10 @@ final class SimulationRules {
 	}
 
 	/** Check that a lease lasts as long as its holder has demanded. */
-	void checkExtension(SimulatedCaller caller, long end) {
+	void checkExtension(SimulatedCaller caller, HeldLease lease, long end) {
 		SimulatedProcess process = caller.process();
-		long left = end - process.clock();
-		long remaining = process.line.remaining(caller, process.clock());
+		long left = end - process.now();
+		long remaining = process.remaining(lease);
 		require(!this.conditions.calm || remaining == 0 || remaining > left - left / 50 - 3 * MILLIS,
 				"The lease of %s lasts as long as demanded", caller);
 	}
@@ -247,7 +258,8 @@ final class SimulationRules {
 
 	void checkEnd() {
 		for (SimulatedProcess process : this.simulation.processes()) {
-			require(process.line.isIdle(), "%s is idle at the end", process);
+			require(process.line.isIdle() && process.sections.engine().lines().isIdle(), "%s is idle at the end",
+					process);
 			int sum = this.shares.values().stream().mapToInt(Integer::intValue).sum();
 			int even = sum / this.simulation.processes().size();
 			require(!this.conditions.contest || this.shares.getOrDefault(process, 0) >= even / 2,
@@ -259,6 +271,8 @@ final class SimulationRules {
 	private final class Hold {
 
 		private final SimulatedCaller caller;
+
+		private final HeldLease lease;
 
 		private final SimulatedStore.Entry entry;
 
@@ -272,13 +286,14 @@ final class SimulationRules {
 
 		private long reportedAt;
 
-		Hold(SimulatedCaller caller, SimulatedStore.Entry entry) {
+		Hold(SimulatedCaller caller, HeldLease lease, SimulatedStore.Entry entry) {
+			this.lease = lease;
 			this.caller = caller;
 			this.entry = entry;
 		}
 
 		long remaining() {
-			return this.caller.process().line.remaining(this.caller, this.caller.process().clock());
+			return this.caller.process().remaining(this.lease);
 		}
 
 		/**

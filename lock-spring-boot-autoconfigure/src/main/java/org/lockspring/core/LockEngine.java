@@ -1,0 +1,23 @@
+package org.lockspring.core;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
+
+/**
+ * What the callers and the leases of one template share.
+ *
+ * @param participants take part in the life of each lease, in this order
+ * @param losses notified of every lease that is lost
+ */
+record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
+		Consumer<LockLostEvent> losses, UnusedTokens unusedTokens) {
+
+	static LockUnavailableException shuttingDown(LockRequest request) {
+		return new LockUnavailableException(
+				"Lock " + request.description() + " is not acquired: the application is shutting down", null, false);
+	}
+
+}

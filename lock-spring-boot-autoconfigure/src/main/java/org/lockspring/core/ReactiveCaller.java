@@ -1,0 +1,99 @@
+package org.lockspring.core;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRequest;
+import reactor.core.publisher.Mono;
+
+/**
+ * A subscriber that waits for its locks, with the leases and the transaction around it.
+ */
+final class ReactiveCaller extends AsyncCaller {
+
+	private final ReactiveLeases outer;
+
+	private final @Nullable Transaction transaction;
+
+	private final Map<String, Consumer<LeaseEvent>> observers;
+
+	/**
+	 * Create a caller.
+	 * @param observers the observer of each key, created with the thread locals of the
+	 * subscriber
+	 */
+	ReactiveCaller(Executor threads, ReactiveLeases outer, ReactiveParticipant.@Nullable Transaction transaction,
+			Map<String, Consumer<LeaseEvent>> observers) {
+		super(threads);
+		this.outer = outer;
+		this.transaction = (transaction != null) ? new Keeping(transaction, ReactiveKeptLeases.of(transaction), threads)
+				: null;
+		this.observers = observers;
+	}
+
+	/** Run a task that may block, even if it is cancelled, and complete afterwards. */
+	static Mono<Void> blocking(Runnable task, Executor threads) {
+		return Mono.fromFuture(() -> CompletableFuture.runAsync(task, threads), true);
+	}
+
+	@Override
+	void inContext(Runnable tasks) {
+		this.outer.with(() -> {
+			tasks.run();
+			return true;
+		});
+	}
+
+	@Override
+	Consumer<LeaseEvent> observer(LockRequest request, Function<LockRequest, Consumer<LeaseEvent>> factory) {
+		Consumer<LeaseEvent> prepared = this.observers.remove(request.key());
+		return (prepared != null) ? prepared : factory.apply(request);
+	}
+
+	@Override
+	@Nullable Transaction transaction() {
+		return this.transaction;
+	}
+
+	/** Lets a transaction claim each lease, and keep it until the transaction ends. */
+	private record Keeping(ReactiveParticipant.Transaction open, ReactiveKeptLeases leases,
+			Executor threads) implements Transaction {
+
+		@Override
+		public Collection<HeldLease> kept(LockRequest request) {
+			return this.leases.prepare(request);
+		}
+
+		@Override
+		public void reenter(HeldLease lease) {
+			this.open.enter(lease, () -> keep(lease));
+		}
+
+		@Override
+		public void enter(HeldLease lease, Runnable admission) {
+			try {
+				this.open.enter(lease, () -> {
+					admission.run();
+					keep(lease);
+				});
+			}
+			catch (RuntimeException | Error ex) {
+				this.leases.discard(lease);
+				throw ex;
+			}
+		}
+
+		private void keep(HeldLease lease) {
+			if (this.leases.add(lease) && !this.open.keep(blocking(() -> this.leases.release(lease), this.threads))) {
+				this.leases.discard(lease);
+			}
+		}
+
+	}
+
+}

@@ -1,0 +1,211 @@
+package org.lockspring.core;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
+
+/**
+ * The rules for opening a critical section: which locks a call re-enters, which leases
+ * are admitted, and when it runs without a lock.
+ */
+final class Sections {
+
+	/** Applications select these messages by the name of the public class. */
+	private static final Log logger = LogFactory.getLog("org.lockspring.core.LockTemplate");
+
+	private final LockEngine engine;
+
+	private volatile boolean granting = true;
+
+	private volatile boolean ended;
+
+	Sections(LockEngine engine) {
+		this.engine = engine;
+	}
+
+	LockEngine engine() {
+		return this.engine;
+	}
+
+	/**
+	 * Begin to open a critical section, on the thread of its caller. The caller then runs
+	 * its tasks until the result is done, and has to leave the section.
+	 */
+	PendingSection open(SectionRequest request, SectionCaller caller) {
+		PendingSection pending = new PendingSection(this, request, caller);
+		pending.begin();
+		return pending;
+	}
+
+	// Re-entry
+
+	/**
+	 * Re-enter a lock that the sender of the call holds, that the calling thread holds,
+	 * or that a participant keeps for it.
+	 * @return {@code null} if there is none
+	 */
+	@Nullable LockLease reenter(LockRequest request, SectionRequest.Use use) {
+		if (use == SectionRequest.Use.DETACHED) {
+			return null;
+		}
+		List<LockLease> bound = CurrentLock.leases(request.key());
+		for (LockLease lease : bound) {
+			if (use == SectionRequest.Use.CALLBACK && lease instanceof SenderLease sent
+					&& sent.isOf(request.key(), this.engine.settings())) {
+				return sent.reenter();
+			}
+		}
+		HeldLease held = find(bound, false);
+		if (held != null) {
+			return reenter(request, held);
+		}
+		for (LeaseParticipant participant : this.engine.participants()) {
+			HeldLease kept = find(participant.kept(request.key()), true);
+			if (kept != null) {
+				this.engine.participants().forEach((each) -> each.reentering(kept));
+				return reenter(request, kept);
+			}
+		}
+		return null;
+	}
+
+	/** Re-enter one of the leases that the caller's transaction keeps for a key. */
+	@Nullable HeldLease reenter(LockRequest request, Collection<HeldLease> kept) {
+		HeldLease held = find(kept, true);
+		return (held != null) ? reenter(request, held) : null;
+	}
+
+	private @Nullable HeldLease find(Collection<? extends LockLease> leases, boolean alsoHandedOut) {
+		for (LockLease lease : leases) {
+			// Code that runs "with" a lease has the handle of the lease's user
+			boolean handle = lease instanceof LeaseHandle;
+			LockLease candidate = handle ? ((LeaseHandle) lease).lease() : lease;
+			if (candidate instanceof HeldLease held && held.isOf(this.engine)
+					&& (alsoHandedOut || handle || !held.isHandedOut())) {
+				return held;
+			}
+		}
+		return null;
+	}
+
+	private static @Nullable HeldLease reenter(LockRequest request, HeldLease held) {
+		SectionRequest.requireSamePermits(request, held.request());
+		if (request.mode() == LockMode.CORRECTNESS && held.mode() == LockMode.EFFICIENCY) {
+			throw new InvalidLockDefinitionException("Lock " + request.description(),
+					"CORRECTNESS was asked for while this call holds it for EFFICIENCY, without a fencing token",
+					"Acquire the outer lock with mode = CORRECTNESS");
+		}
+		if (!held.isValid()) {
+			if (held.mode() == LockMode.CORRECTNESS) {
+				throw new LockLostException("Lock " + request.description() + " cannot be re-entered: it was lost");
+			}
+			return null;
+		}
+		return held.reenter() ? held : null;
+	}
+
+	// Admission
+
+	/**
+	 * Let the participants prepare for a request.
+	 * @throws LockUnavailableException if the application is shutting down
+	 */
+	void prepare(LockRequest request) {
+		requireOpen(request);
+		if (!this.granting && CurrentLock.leases().isEmpty()) {
+			throw LockEngine.shuttingDown(request);
+		}
+		this.engine.participants().forEach((participant) -> participant.acquiring(request));
+	}
+
+	/**
+	 * Let the participants prepare to observe a caller.
+	 * @param request a complete request
+	 * @return receives the events of the caller and its lease
+	 */
+	Consumer<LeaseEvent> observe(LockRequest request) {
+		return LeaseObservers.observe(this.engine.participants(), request,
+				this.engine.lines().backends().require(request.mode()).name());
+	}
+
+	/**
+	 * Let a lease begin, or release it if a participant refuses it.
+	 * @throws RuntimeException if the caller does not get the lock
+	 */
+	void admit(HeldLease lease, SectionCaller.@Nullable Transaction transaction) {
+		try {
+			if (transaction != null) {
+				transaction.enter(lease, () -> admit(lease));
+			}
+			else {
+				admit(lease);
+			}
+		}
+		catch (Throwable ex) {
+			lease.failed(ex);
+			lease.drop().join();
+			throw ex;
+		}
+	}
+
+	private void admit(HeldLease lease) {
+		requireOpen(lease.request());
+		this.engine.participants().forEach((participant) -> participant.acquired(lease));
+	}
+
+	/** Return whether a participant has removed the cause of a refusal. */
+	boolean recovers(Throwable refusal) {
+		return this.engine.participants().stream().anyMatch((participant) -> participant.recovers(refusal));
+	}
+
+	// A store that is unavailable
+
+	/** Return whether the user has chosen to run without a lock after this failure. */
+	boolean runsWithout(LockRequest request, Throwable failure) {
+		return failure instanceof LockUnavailableException && request.mode() == LockMode.EFFICIENCY
+				&& this.engine.settings().onUnavailable() == OnUnavailable.RUN && this.granting;
+	}
+
+	void reportUnlocked(LockRequest request, Throwable failure) {
+		logger.warn("Running without lock %s (lock.efficiency.on-unavailable=run): %s".formatted(request.description(),
+				failure.getMessage()));
+	}
+
+	// Shutdown
+
+	/**
+	 * Begin or stop granting locks to new callers. A critical section that holds a lock
+	 * can still acquire others, which it may need to end.
+	 */
+	void grant(boolean granting) {
+		if (granting) {
+			this.ended = false;
+		}
+		this.granting = granting;
+	}
+
+	/**
+	 * Stop granting locks, also to critical sections and to callers that already wait.
+	 */
+	void end() {
+		this.ended = true;
+	}
+
+	private void requireOpen(LockRequest request) {
+		if (this.ended) {
+			throw LockEngine.shuttingDown(request);
+		}
+	}
+
+}

@@ -1,0 +1,191 @@
+package org.lockspring.core;
+
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockHolder;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.LockEntry;
+
+/**
+ * A caller in the queue of one {@link LockLine}, until its one answer: a
+ * {@link HeldLease} or a refusal.
+ */
+final class Waiter implements LockLines.Waiting {
+
+	private final LockEngine engine;
+
+	private final LockRequest request;
+
+	private final String name;
+
+	private final long since;
+
+	private final long deadline;
+
+	private final Executor requests;
+
+	private final Consumer<Waiter> listener;
+
+	private final String thread = Thread.currentThread().getName();
+
+	private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
+
+	// Written before the state changes
+
+	private @Nullable HeldLease lease;
+
+	private @Nullable Throwable failure;
+
+	private @Nullable LockHolder holder;
+
+	/**
+	 * Create a caller that is not in the queue yet.
+	 * @param request a complete request
+	 * @param name the full name of the lock
+	 * @param deadline when to refuse the caller if the lock is busy
+	 * @param requests sends the requests for the lock, which may block
+	 * @param listener notified of the answer unless the wait is cancelled, on a thread
+	 * that must not be blocked
+	 */
+	Waiter(LockEngine engine, LockRequest request, String name, long deadline, Executor requests,
+			Consumer<Waiter> listener) {
+		this.engine = engine;
+		this.request = request;
+		this.name = name;
+		this.since = engine.scheduler().now();
+		this.deadline = deadline;
+		this.requests = requests;
+		this.listener = listener;
+	}
+
+	@Override
+	public LockRequest request() {
+		return this.request;
+	}
+
+	@Override
+	public String name() {
+		return this.name;
+	}
+
+	@Override
+	public String thread() {
+		return this.thread;
+	}
+
+	@Override
+	public long since() {
+		return this.since;
+	}
+
+	/** No timer would end the wait at a closed template. */
+	@Override
+	public long deadline() {
+		return this.engine.lines().isClosed() ? 0 : this.deadline;
+	}
+
+	@Override
+	public Executor requests() {
+		return this.requests;
+	}
+
+	@Override
+	public boolean isWaiting() {
+		return this.state.get() == State.WAITING;
+	}
+
+	@Override
+	public HeldLease hold(LockEntry entry, long now) {
+		this.lease = new HeldLease(this.engine, this.request, this.name, entry, this.thread, now);
+		return this.lease;
+	}
+
+	@Override
+	public void grant() {
+		if (this.state.compareAndSet(State.WAITING, State.GRANTED)) {
+			this.listener.accept(this);
+		}
+		else {
+			releaseUnused();
+		}
+	}
+
+	@Override
+	public void refuse(@Nullable Throwable failure, @Nullable LockHolder holder) {
+		boolean cutShort = failure == null && this.engine.lines().isClosed()
+				&& this.engine.scheduler().now() < this.deadline;
+		this.failure = cutShort ? LockEngine.shuttingDown(this.request) : failure;
+		this.holder = holder;
+		if (this.state.compareAndSet(State.WAITING, State.REFUSED)) {
+			this.listener.accept(this);
+		}
+	}
+
+	/** Stop waiting. A lock that has been granted, or is granted later, is released. */
+	void cancel() {
+		State before = this.state.getAndSet(State.CANCELLED);
+		if (before == State.WAITING) {
+			this.engine.lines().cancel(this);
+		}
+		else if (before == State.GRANTED) {
+			releaseUnused();
+		}
+	}
+
+	private void releaseUnused() {
+		this.engine.scheduler().execute(Objects.requireNonNull(this.lease)::drop);
+	}
+
+	/** Return the lease; {@code null} unless the lock was granted. */
+	@Nullable HeldLease lease() {
+		return (this.state.get() == State.GRANTED) ? this.lease : null;
+	}
+
+	/** Return whether the caller was refused because others hold the lock. */
+	boolean isBusy() {
+		return this.state.get() == State.REFUSED && this.failure == null;
+	}
+
+	/**
+	 * Return why the caller was refused, with the stack of the calling thread instead of
+	 * that of the store's client.
+	 */
+	Throwable refusal() {
+		Throwable reason = this.failure;
+		if (reason == null) {
+			return busy();
+		}
+		if (reason instanceof LockUnavailableException unavailable) {
+			return new LockUnavailableException(String.valueOf(reason.getMessage()), reason, unavailable.isRetryable());
+		}
+		return (reason instanceof RuntimeException || reason instanceof Error) ? reason : new LockUnavailableException(
+				"Lock %s could not be acquired: %s".formatted(this.request.description(), reason), reason, false);
+	}
+
+	private LockNotAcquiredException busy() {
+		String key = this.request.key();
+		String hint = !CurrentLock.isHeld(key) ? ""
+				: (CurrentLock.lease(key) instanceof SenderLease)
+						? ". The sender of this request or message holds it, which is enough: do not acquire it again"
+						: ". This thread has acquired the lock itself and has not closed the lease. "
+								+ "Run code that belongs to that lease with CurrentLock.with(lease, ...)";
+		return new LockNotAcquiredException(
+				"Lock %s was not obtained within %d ms: held %s%s".formatted(this.request.description(),
+						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(this.holder), hint),
+				key, this.holder);
+	}
+
+	private enum State {
+
+		WAITING, GRANTED, REFUSED, CANCELLED
+
+	}
+
+}

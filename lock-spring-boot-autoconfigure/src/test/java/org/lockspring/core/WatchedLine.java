@@ -1,0 +1,33 @@
+package org.lockspring.core;
+
+import java.util.List;
+
+/** A real line that shows its events and effects to the rules and the history. */
+final class WatchedLine extends LockLine {
+
+	private final LockSimulation simulation;
+
+	private final SimulatedProcess process;
+
+	WatchedLine(String name, Rules rules, LockSimulation simulation, SimulatedProcess process) {
+		super(name, rules);
+		this.simulation = simulation;
+		this.process = process;
+	}
+
+	@Override
+	List<Effect> on(Event event, long now) {
+		if (event instanceof Event.Leave leave) {
+			this.simulation.rules.left(this.process.caller(leave.caller()));
+		}
+		State before = state();
+		List<Effect> effects = super.on(event, now);
+		if (before != state()) {
+			this.simulation.transitions.add(before + " --> " + state());
+		}
+		this.simulation.history.add(this.simulation.now(), this.process, event, effects, state());
+		this.process.handled(event, effects);
+		return effects;
+	}
+
+}
