@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
@@ -35,8 +36,15 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	private final AtomicLong counter = new AtomicLong();
 
+	private final LongSupplier clock;
+
 	/** Create a backend without locks, whose first token is 1. */
 	public MemoryLockBackend() {
+		this(System::nanoTime);
+	}
+
+	MemoryLockBackend(LongSupplier clock) {
+		this.clock = clock;
 	}
 
 	@Override
@@ -63,7 +71,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	 * Synchronized, because tokens must rise in the order in which entries are created.
 	 */
 	private synchronized Acquisition acquire(LockAttempt attempt, String replaced) {
-		long now = System.nanoTime();
+		long now = this.clock.getAsLong();
 		long end = now + attempt.ttl().toNanos();
 		Held held = this.entries.compute(attempt.name(), (name, present) -> {
 			if (present == null || present.isOver(now) || present.owner.equals(replaced)) {
@@ -72,7 +80,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 			return present.owner.equals(attempt.owner()) ? present.until(end) : present;
 		});
 		return held.owner.equals(attempt.owner())
-				? new Acquisition.Granted(new Entry(this.entries, attempt.name(), held.owner, held.token))
+				? new Acquisition.Granted(new Entry(this.entries, this.clock, attempt.name(), held.owner, held.token))
 				: new Acquisition.Busy(Duration.ofNanos(held.end - now), held.owner);
 	}
 
@@ -83,7 +91,8 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	@Override
 	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
-		return new Entry(this.entries, attempt.name(), attempt.owner(), null).release().thenApply((found) -> true);
+		return new Entry(this.entries, this.clock, attempt.name(), attempt.owner(), null).release()
+			.thenApply((found) -> true);
 	}
 
 	@Override
@@ -93,7 +102,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		long now = System.nanoTime();
+		long now = this.clock.getAsLong();
 		return this.entries.entrySet()
 			.stream()
 			.filter((entry) -> entry.getKey().startsWith(prefix) && !entry.getValue().isOver(now))
@@ -104,7 +113,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	@Override
 	public CompletionStage<Boolean> delete(StoredLock lock) {
-		return new Entry(this.entries, lock.name(), lock.owner(), null).release()
+		return new Entry(this.entries, this.clock, lock.name(), lock.owner(), null).release()
 			.thenApply((found) -> found == Ownership.HELD);
 	}
 
@@ -137,12 +146,12 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	}
 
-	private record Entry(Map<String, Held> entries, String name, String owner,
+	private record Entry(Map<String, Held> entries, LongSupplier clock, String name, String owner,
 			@Nullable FencingToken fencingToken) implements LockEntry {
 
 		@Override
 		public CompletionStage<Ownership> renew(Duration ttl) {
-			return change((held) -> held.until(System.nanoTime() + ttl.toNanos()));
+			return change((held) -> held.until(this.clock.getAsLong() + ttl.toNanos()));
 		}
 
 		@Override
@@ -153,7 +162,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 		private CompletionStage<Ownership> change(Function<Held, @Nullable Held> change) {
 			Ownership[] found = { Ownership.EXPIRED };
 			this.entries.computeIfPresent(this.name, (name, held) -> {
-				if (held.isOver(System.nanoTime())) {
+				if (held.isOver(this.clock.getAsLong())) {
 					return null;
 				}
 				boolean ours = held.owner.equals(this.owner);
