@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.regex.MatchResult;
@@ -34,9 +35,6 @@ class LockSimulationTests {
 	private static final long RUNS = 5000;
 
 	private static final Logger engine = (Logger) LoggerFactory.getLogger(LockTemplate.class.getPackageName());
-
-	/** Each defect is found within half of this number of runs. */
-	private static final int RUNS_TO_FIND_A_DEFECT = 5000;
 
 	/** The faults cause thousands of warnings. */
 	@BeforeAll
@@ -85,12 +83,12 @@ class LockSimulationTests {
 	@Tag("slow")
 	void findsDefect(PlantedDefect defect) throws Exception {
 		LongFunction<Optional<String>> simulation = new DefectiveClasses(defect).simulation();
-		Optional<String> violation = Optional.empty();
-		for (long seed = 1; violation.isEmpty() && seed <= RUNS_TO_FIND_A_DEFECT; seed++) {
-			violation = simulation.apply(seed);
-		}
-		assertThat(violation).as("violation found").isPresent();
-		System.out.println(defect + ": " + violation.get().lines().findFirst().orElseThrow());
+		OptionalLong seed = LongStream.rangeClosed(1, RUNS)
+			.filter((run) -> simulation.apply(run).isPresent())
+			.findFirst();
+		assertThat(seed).as("seed of a violation").isPresent();
+		assertThat(LockSimulation.run(seed.getAsLong())).as("the same run without the defect").isEmpty();
+		System.out.println(defect + ": " + simulation.apply(seed.getAsLong()).orElseThrow().lines().findFirst().get());
 	}
 
 }

@@ -29,6 +29,8 @@ final class SimulatedCaller {
 	/** What the thread does after this call. */
 	private final Runnable next;
 
+	private PendingSection pending;
+
 	private @Nullable HeldLease lease;
 
 	private boolean cancelled;
@@ -77,14 +79,16 @@ final class SimulatedCaller {
 		this.process.add(this);
 		this.simulation.rules.expectAnswer(this);
 		AsyncCaller caller = new AsyncCaller(this.process);
-		PendingSection pending = open(caller);
-		caller.whenDone(pending::isDone, () -> answered(pending));
+		this.pending = open(caller);
+		caller.whenDone(this.pending::isDone, this::answered);
 		if (this.simulation.chance(this.simulation.conditions.cancels)) {
-			this.process.after(this.simulation.between(0, this.request.waitTime().toNanos()), () -> {
-				this.cancelled = true;
-				pending.cancel();
-			});
+			this.process.after(this.simulation.between(0, this.request.waitTime().toNanos()), this::cancel);
 		}
+	}
+
+	void cancel() {
+		this.cancelled = true;
+		this.pending.cancel();
 	}
 
 	private PendingSection open(SectionCaller caller) {
@@ -93,10 +97,10 @@ final class SimulatedCaller {
 				SectionRequest.of(sections.engine(), List.of(this.request), SectionRequest.Use.CALLBACK, true), caller);
 	}
 
-	private void answered(PendingSection pending) {
+	private void answered() {
 		LockedSection section;
 		try {
-			section = pending.get();
+			section = this.pending.get();
 		}
 		catch (LockNotAcquiredException | LockUnavailableException | CancellationException ex) {
 			this.simulation.rules.require(this.cancelled || !(ex instanceof CancellationException),
@@ -110,7 +114,11 @@ final class SimulatedCaller {
 		this.aliveSince = this.simulation.now();
 		this.lease = (HeldLease) section.lease();
 		var unused = this.lease.loss().thenRun(() -> this.lost = true);
-		work(this.simulation.now() + this.simulation.conditions.sectionLength());
+		long minHold = this.request.minHold().toNanos();
+		// The requests to keep an entry and to release it then follow each other closely
+		boolean endsWithMinHold = minHold > 0 && this.simulation.chance(0.2);
+		work(this.simulation.now() + (endsWithMinHold ? minHold - this.simulation.network.latency()
+				: this.simulation.conditions.sectionLength()));
 	}
 
 	/** Continue the critical section. It does not always end when the lease is lost. */
@@ -164,7 +172,8 @@ final class SimulatedCaller {
 		try (CurrentLock.Scope scope = CurrentLock.bind(this.lease)) {
 			PendingSection inner = open(new AsyncCaller(this.process));
 			this.simulation.rules.require(inner.isDone(), "%s re-enters its lock without waiting", this);
-			// Unlike the section, the lease never blocks the only thread of the simulation
+			// Unlike the section, the lease never blocks the only thread of the
+			// simulation
 			var unused = ((HeldLease) inner.get().lease()).drop();
 			this.simulation.rules.require(this.lease.isValid(), "%s keeps the lock after an inner section", this);
 		}

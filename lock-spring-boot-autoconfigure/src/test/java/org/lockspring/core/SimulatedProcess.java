@@ -175,6 +175,10 @@ final class SimulatedProcess implements LockScheduler {
 				// Most mistakes need another event at this moment
 				after(this.simulation.network.latency(), caller(renew.caller())::interfere);
 			}
+			if (effect instanceof Effect.Grant grant
+					&& this.simulation.chance(this.simulation.conditions.cancels / 5)) {
+				after(0, caller(grant.caller())::cancel);
+			}
 		}
 		if (this.simulation.chance(this.simulation.conditions.pauses)) {
 			// Some requests are on their way by then

@@ -28,7 +28,8 @@ final class SimulatedStore {
 
 	private @Nullable Entry entry;
 
-	private @Nullable Entry latest;
+	/** When the latest entry of each process ends, or has ended. */
+	private final Map<SimulatedProcess, Long> ends = new LinkedHashMap<>();
 
 	/** When the entry ends, or when the latest one ended. */
 	private long end;
@@ -63,7 +64,6 @@ final class SimulatedStore {
 			held = new Entry(attempt.owner(), process, this.restartsWithoutMemory,
 					(attempt.mode() == LockMode.CORRECTNESS) ? new FencingToken(this.lastToken) : null);
 			this.entry = held;
-			this.latest = held;
 		}
 		if (!held.owner().equals(attempt.owner())) {
 			return answer(attempt, new Acquisition.Busy(Duration.ofNanos(this.end - this.simulation.now()), null));
@@ -84,8 +84,8 @@ final class SimulatedStore {
 	Ownership release(String owner) {
 		Ownership found = find(owner);
 		if (found == Ownership.HELD) {
+			endAt(this.simulation.now());
 			this.entry = null;
-			this.end = this.simulation.now();
 			this.listeners.forEach((listener, process) -> signal(process, listener));
 		}
 		this.simulation.history.add(this.simulation.now(), "store", "release " + owner, found);
@@ -143,7 +143,9 @@ final class SimulatedStore {
 
 	/** Return whether another process had an entry at a time, or later. */
 	boolean wasHeldByOther(SimulatedProcess process, long since) {
-		return this.latest != null && !this.latest.process().equals(process) && this.end >= since;
+		return this.ends.entrySet()
+			.stream()
+			.anyMatch((end) -> !end.getKey().equals(process) && end.getValue() >= since);
 	}
 
 	/** Return whether the store has forgotten an entry. */
@@ -161,7 +163,12 @@ final class SimulatedStore {
 
 	private void keepFor(Duration ttl) {
 		long now = this.simulation.now();
-		this.end = now - now % LockSimulation.MILLIS + ttl.toNanos();
+		endAt(now - now % LockSimulation.MILLIS + ttl.toNanos());
+	}
+
+	private void endAt(long time) {
+		this.end = time;
+		this.ends.put(this.entry.process(), time);
 	}
 
 	private Acquisition answer(LockAttempt attempt, Acquisition answer) {
