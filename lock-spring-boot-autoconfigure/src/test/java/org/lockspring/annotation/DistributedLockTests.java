@@ -11,21 +11,21 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.lockspring.backend.LockEntry;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
-
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -165,6 +165,18 @@ class DistributedLockTests {
 		assertThat(this.backend.isFree("a")).isTrue();
 		b.release();
 		caller.assertSucceeds();
+	}
+
+	@Test
+	void busyLockChoosesTheReactionAmongSeveralAnnotations() {
+		LockEntry skipping = this.backend.holdElsewhere("skipping");
+		assertThat(this.jobs.mixedReactions()).isNull();
+		assertThat(this.jobs.mixedReactionsLater().blockOptional()).isEmpty();
+		skipping.release();
+		this.backend.holdElsewhere("throwing");
+		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(this.jobs::mixedReactions)
+			.satisfies((ex) -> assertThat(ex.getKey()).isEqualTo("throwing"));
+		assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(this.jobs.mixedReactionsLater()::block);
 	}
 
 	@Test
@@ -374,6 +386,18 @@ class DistributedLockTests {
 		public void several(List<String> keys) {
 			assertThat(keys).allMatch(CurrentLock::isHeld);
 			this.runs++;
+		}
+
+		@DistributedLock(key = "skipping", onBusy = OnBusy.SKIP)
+		@DistributedLock("throwing")
+		public String mixedReactions() {
+			return "ran";
+		}
+
+		@DistributedLock(key = "skipping", onBusy = OnBusy.SKIP)
+		@DistributedLock("throwing")
+		public Mono<String> mixedReactionsLater() {
+			return Mono.just("ran");
 		}
 
 		@DistributedLock(key = "#keys", waitTime = "3m")

@@ -37,9 +37,9 @@ import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
-
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.lockspring.testing.LongTtl;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -182,6 +182,19 @@ abstract class TransactionLocksContract {
 		end.countDown();
 		assertThat(this.accounts.depositPatiently(1, 10)).isPositive();
 		assertThat(List.of(balance(1), balance(2))).containsExactly(10, 5);
+	}
+
+	@Test
+	void busyLockKeepsNoLockOfAStoreForItsMinHold() throws Exception {
+		LockRequest job = LockRequest.of("job").withTtl(LongTtl.VALUE).withMinHold(LongTtl.VALUE);
+		CountDownLatch end = holdElsewhere();
+		assertThatExceptionOfType(LockNotAcquiredException.class)
+			.isThrownBy(() -> this.locks.executeAll(List.of(job, REQUEST), (lease) -> "ran"))
+			.satisfies((ex) -> assertThat(ex.getKey()).isEqualTo("account:1"));
+		assertThat(this.locks.findHolder("job")).isEmpty();
+		end.countDown();
+		this.locks.executeAll(List.of(job, REQUEST.withWaitTime(Duration.ofSeconds(50))), (lease) -> "ran");
+		assertThat(this.locks.findHolder("job")).isPresent();
 	}
 
 	@Test
