@@ -6,10 +6,12 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
@@ -33,7 +35,7 @@ class ManyKeysTests {
 	@Tag("slow")
 	@Timeout(240)
 	void millionKeysUsedOnceLeaveNothing() throws Exception {
-		run("memory", 1_000_000, 0);
+		run("memory", 1_000_000, 0, false);
 	}
 
 	@Test
@@ -41,16 +43,27 @@ class ManyKeysTests {
 	@Tag("slow")
 	void fiftyThousandKeysOnRedisLeaveNothing() throws Exception {
 		try (RedisServer server = RedisServer.start()) {
-			run("redis", 50_000, server.port());
+			run("redis", 50_000, server.port(), false);
 			await().until(() -> server.info("db0").isEmpty());
 		}
 	}
 
-	private static void run(String backend, int keys, int port) throws IOException, InterruptedException {
+	@Test
+	@Timeout(240)
+	@Tag("slow")
+	void hundredThousandLeasesAreHeldAndClosedInASmallHeap() throws Exception {
+		try (RedisServer server = RedisServer.start()) {
+			run("redis", 100_000, server.port(), true);
+			await().until(() -> server.info("db0").isEmpty());
+		}
+	}
+
+	private static void run(String backend, int keys, int port, boolean together)
+			throws IOException, InterruptedException {
 		String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-		Process process = new ProcessBuilder(java, "-Xmx64m", "-XX:+ExitOnOutOfMemoryError", "-cp",
-				System.getProperty("java.class.path"), ManyKeysTests.class.getName(), backend, String.valueOf(keys),
-				String.valueOf(port))
+		Process process = new ProcessBuilder(java, together ? "-Xmx256m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError",
+				"-cp", System.getProperty("java.class.path"), ManyKeysTests.class.getName(), backend,
+				String.valueOf(keys), String.valueOf(port), String.valueOf(together))
 			.inheritIO()
 			.start();
 		try {
@@ -75,7 +88,11 @@ class ManyKeysTests {
 			backend = new RedisLockBackend(connections, Duration.ofDays(7), "redis");
 		}
 		LockTemplate template = new LockTemplate(backend, LongTtl.settings("many"));
-		for (int i = 0; i < keys; i++) {
+		boolean together = Boolean.parseBoolean(args[3]);
+		if (together) {
+			IntStream.range(0, keys).mapToObj((i) -> template.acquire("key " + i)).toList().forEach(LockLease::close);
+		}
+		for (int i = 0; !together && i < keys; i++) {
 			// Counters of fencing stay in Redis on purpose
 			LockMode mode = (connections == null && i % 2 == 0) ? LockMode.CORRECTNESS : LockMode.EFFICIENCY;
 			template.execute(LockRequest.of("a key that nobody uses again, number " + i).withMode(mode),

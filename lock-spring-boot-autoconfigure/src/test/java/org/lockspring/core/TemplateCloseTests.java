@@ -1,0 +1,90 @@
+package org.lockspring.core;
+
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+import org.junit.jupiter.api.Test;
+import org.lockspring.LockLease;
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
+import org.springframework.test.util.ReflectionTestUtils;
+import reactor.core.publisher.Mono;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+/** A closed template leaves no thread and no caller behind. */
+class TemplateCloseTests {
+
+	private static final LockRequest PATIENT = LockRequest.of("k").withWaitTime(Duration.ofHours(1));
+
+	private final VirtualTime time = new VirtualTime();
+
+	private final MemoryLockBackend store = this.time.store();
+
+	@Test
+	void idleThreadsEndWithTheTemplate() {
+		LockTemplate template = new LockTemplate(this.store, LongTtl.settings("app"));
+		// Otherwise, the thread would also end by itself
+		((ThreadPoolExecutor) ReflectionTestUtils.getField(template.scheduler(), "pool")).setKeepAliveTime(1,
+				TimeUnit.HOURS);
+		Thread thread = threadOf(template);
+		template.close();
+		await().until(() -> !thread.isAlive());
+	}
+
+	@Test
+	void threadsDoNotKeepTheClassLoaderOfARequest() throws Exception {
+		ClassLoader application = Thread.currentThread().getContextClassLoader();
+		try (LockTemplate template = new LockTemplate(this.store, LongTtl.settings("app"));
+				URLClassLoader request = new URLClassLoader(new URL[0], application)) {
+			Thread.currentThread().setContextClassLoader(request);
+			assertThat(threadOf(template).getContextClassLoader()).isSameAs(application);
+		}
+		finally {
+			Thread.currentThread().setContextClassLoader(application);
+		}
+	}
+
+	private static Thread threadOf(LockTemplate template) {
+		Thread thread = CompletableFuture.supplyAsync(Thread::currentThread, template.scheduler()).join();
+		assertThat(thread.getName()).isEqualTo("lock-wait");
+		return thread;
+	}
+
+	@Test
+	void workThatOutlivesTheTemplateStillReleasesItsLock() {
+		LockTemplate template = new LockTemplate(this.store, LongTtl.settings("app"));
+		CompletableFuture<String> work = new CompletableFuture<>();
+		CompletableFuture<String> result = template.executeAsync("k", (lease) -> work);
+		template.close();
+		work.complete("done");
+		assertThat(result).succeedsWithin(Duration.ofMinutes(1)).isEqualTo("done");
+		assertThat(this.store.findAll("", 1)).isEmpty();
+	}
+
+	@Test
+	void callersDoNotWaitForATimerThatHasEnded() {
+		LockTemplate template = this.time.template(this.store, LongTtl.settings("app"));
+		try (LockLease busy = this.time.template(this.store, LongTtl.settings("app")).acquireDetached(PATIENT)) {
+			CompletableFuture<String> waiting = new ReactiveLockTemplate(template)
+				.tryExecute(PATIENT, (lease) -> Mono.just("ran"))
+				.toFuture();
+			template.execute("outer", (lease) -> {
+				template.close();
+				return assertThatExceptionOfType(LockUnavailableException.class)
+					.isThrownBy(() -> template.acquire(PATIENT))
+					.withMessageContaining("shutting down");
+			});
+			assertThat(waiting).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining("shutting down");
+		}
+	}
+
+}
