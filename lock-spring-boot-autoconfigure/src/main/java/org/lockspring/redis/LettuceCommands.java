@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 import io.lettuce.core.AbstractRedisAsyncCommands;
 import io.lettuce.core.RedisFuture;
@@ -82,6 +83,16 @@ final class LettuceCommands extends LockCommands {
 		return (this.timeoutMillis > 0) ? future.orTimeout(this.timeoutMillis, TimeUnit.MILLISECONDS) : future;
 	}
 
+	/** The factory may connect or send a PING, which its own event loop cannot await. */
+	@Override
+	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
+		return isOpen(this.shared) ? command.get() : CompletableFuture.supplyAsync(command).thenCompose((sent) -> sent);
+	}
+
+	private static boolean isOpen(@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands) {
+		return commands instanceof AbstractRedisAsyncCommands<byte[], byte[]> known && known.getConnection().isOpen();
+	}
+
 	/**
 	 * Return the shared connection. The factory is asked only if necessary, because it
 	 * creates a connection object whose cost for the client is about that of a command.
@@ -89,7 +100,7 @@ final class LettuceCommands extends LockCommands {
 	@SuppressWarnings("unchecked")
 	private RedisClusterAsyncCommands<byte[], byte[]> commands() {
 		RedisClusterAsyncCommands<byte[], byte[]> last = this.shared;
-		if (last instanceof AbstractRedisAsyncCommands<byte[], byte[]> known && known.getConnection().isOpen()) {
+		if (last != null && isOpen(last)) {
 			return last;
 		}
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {
@@ -111,10 +122,12 @@ final class LettuceCommands extends LockCommands {
 		long now = System.nanoTime();
 		if (now - last >= MIN_RECONNECT_INTERVAL && RedisFailure.READ_ONLY.isIn(failure)
 				&& this.reconnectedAt.compareAndSet(last, now)) {
-			logger.warn("Redis is a replica that accepts no writes. The shared connection is opened again, "
-					+ "because its address may belong to another server now");
 			// The caller can be a thread of the client
-			var unused = CompletableFuture.runAsync(this.connectionFactory::resetConnection);
+			var unused = CompletableFuture.runAsync(() -> {
+				logger.warn("Redis is a replica that accepts no writes. The shared connection is opened again, "
+						+ "because its address may belong to another server now");
+				this.connectionFactory.resetConnection();
+			});
 		}
 	}
 

@@ -52,19 +52,33 @@ class LockCommands {
 	 * @param keys the number of keys at the beginning of {@code keysAndArgs}
 	 */
 	final <T> CompletableFuture<T> run(RedisScript<T> script, int keys, String... keysAndArgs) {
-		byte[][] bytes = Arrays.stream(keysAndArgs).map(LockCommands::bytes).toArray(byte[][]::new);
-		return call(() -> evaluate(script, this.cached.contains(script), keys, bytes))
+		byte[][] bytes = new byte[keysAndArgs.length][];
+		Arrays.setAll(bytes, (i) -> bytes(keysAndArgs[i]));
+		boolean known = this.cached.contains(script);
+		CompletableFuture<T> answer = call(() -> evaluate(script, known, keys, bytes))
 			.exceptionallyCompose((ex) -> RedisFailure.UNKNOWN_SCRIPT.isIn(ex)
-					? call(() -> evaluate(script, false, keys, bytes)) : CompletableFuture.failedFuture(ex))
-			.thenApply((answer) -> {
-				this.cached.add(script);
-				return answer;
-			});
+					? afterAnswer(() -> call(() -> evaluate(script, false, keys, bytes)))
+					: CompletableFuture.failedFuture(ex));
+		return known ? answer : answer.thenApply((result) -> {
+			this.cached.add(script);
+			return result;
+		});
+	}
+
+	/** Send a command from the thread that has received the answer to an earlier one. */
+	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
+		return command.get();
 	}
 
 	private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> command) {
-		// The future also fails if the client throws an exception
-		return CompletableFuture.completedFuture(command).thenCompose(Supplier::get).whenComplete((answer, ex) -> {
+		CompletableFuture<T> sent;
+		try {
+			sent = command.get();
+		}
+		catch (RuntimeException | Error ex) {
+			sent = CompletableFuture.failedFuture(ex);
+		}
+		return sent.whenComplete((answer, ex) -> {
 			if (ex != null) {
 				failed(ex);
 			}

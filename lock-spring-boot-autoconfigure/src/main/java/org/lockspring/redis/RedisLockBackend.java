@@ -111,7 +111,7 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 			.handle((set, ex) -> (ex != null) ? failed(attempt, ex) : set ? granted(attempt, null) : null)
 			// The lock is busy, or the client has repeated a SET that had succeeded
 			.thenCompose((acquisition) -> (acquisition != null) ? CompletableFuture.completedFuture(acquisition)
-					: acquire(attempt, ""));
+					: this.commands.afterAnswer(() -> acquire(attempt, "")));
 	}
 
 	@Override
