@@ -100,10 +100,24 @@ public final class StoredNames {
 	}
 
 	private static String escape(String part) {
+		if (isPlain(part)) {
+			return part;
+		}
 		return SPECIAL.matcher(part).replaceAll((found) -> {
 			int c = found.group().charAt(0);
 			return ((c < 0x100) ? "%%%02X" : "%%u%04X").formatted(c);
 		});
+	}
+
+	/** Most keys are like this, and the pattern would cost more than the rest. */
+	private static boolean isPlain(String part) {
+		for (int i = 0; i < part.length(); i++) {
+			char c = part.charAt(i);
+			if (c < ' ' || c > 'z' || c == '%') {
+				return false;
+			}
+		}
+		return true;
 	}
 
 	private static int bytes(String text) {
