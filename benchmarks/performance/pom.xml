@@ -15,6 +15,7 @@
 		<skipTests>false</skipTests>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.deploy.skip>true</maven.deploy.skip>
+		<benchmarks.contestants/>
 		<benchmarks.only/>
 		<benchmarks.smoke>false</benchmarks.smoke>
 		<jmh.version>1.37</jmh.version>
@@ -143,6 +144,7 @@
 								<argument>-cp</argument>
 								<classpath/>
 								<argument>-Dbenchmarks.only=${benchmarks.only}</argument>
+								<argument>-Dbenchmarks.contestants=${benchmarks.contestants}</argument>
 								<argument>-Dbenchmarks.smoke=${benchmarks.smoke}</argument>
 								<argument>-Dbenchmarks.output=${project.build.directory}</argument>
 								<argument>org.lockspring.benchmarks.Benchmarks</argument>

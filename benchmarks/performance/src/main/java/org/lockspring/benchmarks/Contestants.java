@@ -15,6 +15,8 @@ public enum Contestants {
 	/** What a careful application would write by hand. */
 	RAW_AWAITED("raw Lettuce", false, (port, ttl) -> new RawLettuce(port, ttl, true)),
 
+	SPRING_DATA("Spring Data Redis", false, SpringDataRedis::new),
+
 	/** The least that works. */
 	RAW("raw Lettuce, release not awaited", false, (port, ttl) -> new RawLettuce(port, ttl, false)),
 

@@ -15,7 +15,7 @@ import io.lettuce.core.api.StatefulRedisConnection;
  */
 final class RawLettuce implements Contestant {
 
-	private static final String RELEASE = """
+	static final String RELEASE = """
 			if redis.call('GET', KEYS[1]) == ARGV[1] then
 			  return redis.call('DEL', KEYS[1])
 			end

@@ -14,10 +14,14 @@ import org.lockspring.testing.RedisServer;
 record Session(RedisServer redis, Results results, boolean smoke) {
 
 	/**
-	 * Return who is measured.
+	 * Return who is measured: those whose name {@code -Dbenchmarks.contestants} matches.
 	 */
 	List<Contestants> among(List<Contestants> all) {
-		return this.smoke ? all.stream().filter(Contestants::isOurs).toList() : all;
+		String names = System.getProperty("benchmarks.contestants", "");
+		return all.stream()
+			.filter((contestant) -> names.isEmpty() ? !this.smoke || contestant.isOurs()
+					: contestant.name().matches(names))
+			.toList();
 	}
 
 }

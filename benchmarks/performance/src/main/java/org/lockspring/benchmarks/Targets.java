@@ -36,6 +36,10 @@ final class Targets {
 
 	private void uncontended() {
 		String pairs = Uncontended.PAIRS;
+		againstSpringData("uncontended-1", Contestants.EFFICIENCY, 1.5);
+		againstSpringData("uncontended-16", Contestants.EFFICIENCY, 1.25);
+		againstSpringData("uncontended-1", Contestants.CORRECTNESS, 0.85);
+		againstSpringData("uncontended-16", Contestants.CORRECTNESS, 0.8);
 		atLeast("uncontended-1", "EFFICIENCY", 1.6, TIMES_RAW_AWAITED,
 				ratio("uncontended-1", pairs, Contestants.EFFICIENCY, List.of(Contestants.RAW_AWAITED)));
 		atLeast("uncontended-1", "EFFICIENCY", 0.95, TIMES_RAW,
@@ -52,6 +56,11 @@ final class Targets {
 		}
 		atLeast("uncontended-16", "CORRECTNESS", 2, " x Redisson RFencedLock",
 				ratio("uncontended-16", pairs, Contestants.CORRECTNESS, List.of(Contestants.REDISSON_FENCED)));
+	}
+
+	private void againstSpringData(String workload, Contestants ours, double target) {
+		atLeast(workload, ours.name(), target, " x Spring Data Redis",
+				ratio(workload, Uncontended.PAIRS, ours, List.of(Contestants.SPRING_DATA)));
 	}
 
 	private void hotKey() {
