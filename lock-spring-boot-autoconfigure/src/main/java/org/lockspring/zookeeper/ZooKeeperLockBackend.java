@@ -43,6 +43,8 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 
 	private final ZooKeeperConnection connection;
 
+	private final ZooKeeperWatches watches = new ZooKeeperWatches();
+
 	/** The ttls that a warning has reported. */
 	private final Set<Duration> reported = ConcurrentHashMap.newKeySet();
 
@@ -87,6 +89,7 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 				requireNewer(czxid, newest, attempt);
 			}
 			catch (KeeperException.NodeExistsException ex) {
+				this.watches.restore(session, path);
 				// The same owner may have repeated its request
 				ZooKeeperSession.Node node = session.read(path, attempt.owner());
 				if (node.ownership() != Ownership.HELD) {
@@ -181,7 +184,7 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 
 	@Override
 	public Subscription onRelease(String name, Runnable listener) {
-		return this.connection.session().watch(this.connection.path(name), listener);
+		return this.watches.subscribe(this.connection.session(), this.connection.path(name), listener);
 	}
 
 	@Override

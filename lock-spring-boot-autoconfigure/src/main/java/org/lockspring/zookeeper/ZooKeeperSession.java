@@ -11,18 +11,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
-import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Watcher;
-import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 
@@ -188,22 +186,24 @@ final class ZooKeeperSession {
 	}
 
 	/**
-	 * Notify a listener of the deletions of a node as long as the session lasts. The
-	 * listener is also notified when the watch begins and after a lost connection,
-	 * because the node may have been deleted before.
+	 * Watch a node until it is deleted. An absent node gets no watch.
+	 * <p>
+	 * The server can only {@linkplain #unwatch remove} all watches of one type that a
+	 * session has on a node, including those of the application. This is a child watch,
+	 * because an application has no use for that type: an ephemeral node has no children.
+	 * @param response receives the result of the request
 	 */
-	Subscription watch(String path, Runnable listener) {
-		Watcher watcher = (event) -> {
-			if (event.getType() == EventType.NodeDeleted || event.getType() == EventType.None) {
-				listener.run();
-			}
-		};
-		this.zooKeeper.addWatch(path, watcher, AddWatchMode.PERSISTENT, (rc, node, context) -> {
-			if (rc == Code.OK.intValue()) {
-				listener.run();
-			}
-		}, null);
-		return () -> this.zooKeeper.removeWatches(path, watcher, Watcher.WatcherType.Any, true, (rc, node, context) -> {
+	void watch(String path, Watcher watcher, Consumer<Code> response) {
+		this.zooKeeper.getChildren(path, watcher, (rc, node, context, names) -> response.accept(Code.get(rc)), null);
+	}
+
+	/**
+	 * Remove the child watches of a node. {@code removeWatches} would remove a single
+	 * watcher, but only from the client. If the request fails, the server's watches end
+	 * with the connection.
+	 */
+	void unwatch(String path) {
+		this.zooKeeper.removeAllWatches(path, Watcher.WatcherType.Children, true, (rc, node, context) -> {
 		}, null);
 	}
 
