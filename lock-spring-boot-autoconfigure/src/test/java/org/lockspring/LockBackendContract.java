@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.core.HandOverLimits;
@@ -22,8 +23,8 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
-import org.lockspring.core.TestedEntry;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.Entries;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -56,7 +57,7 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	@EnumSource
 	void secondOwnerIsBusyAndToldWhenToRetry(LockMode mode) {
 		acquire(attempt(mode, LONG));
-		Acquisition second = TestedEntry.acquire(backend(), attempt(mode, shortTtl()));
+		Acquisition second = Entries.acquire(backend(), attempt(mode, shortTtl()));
 		assertThat(second).isInstanceOfSatisfying(Acquisition.Busy.class, (busy) -> {
 			if (busy.retryAfter() != null) {
 				// The holder's time, not that of the one who asks
@@ -106,22 +107,22 @@ public abstract class LockBackendContract extends LockBackendSteps {
 
 	@Test
 	void entryOfAnotherProcessIsDeletedOnlyForItsOwner() {
-		TestedEntry held = acquire(attempt(LockMode.EFFICIENCY, LONG));
+		LockEntry held = acquire(attempt(LockMode.EFFICIENCY, LONG));
 		StoredLock lock = Objects.requireNonNull(backend().find(attempt(LockMode.EFFICIENCY, LONG).name()));
 		StoredLock other = new StoredLock(lock.name(), lock.owner() + "x", lock.token(), lock.remaining());
 		assumeThatCode(() -> backend().delete(other)).as("support").doesNotThrowAnyException();
 		assertThat(backend().delete(other).toCompletableFuture().join()).isFalse();
-		assertThat(held.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(held, LONG)).isEqualTo(Ownership.HELD);
 		assertThat(backend().delete(lock).toCompletableFuture().join()).isTrue();
-		assertThat(held.renew(LONG)).isNotEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(held, LONG)).isNotEqualTo(Ownership.HELD);
 		assertThat(backend().delete(lock).toCompletableFuture().join()).isFalse();
 	}
 
 	@Test
 	void locksOfOneNamespaceAreListed() {
 		String namespace = this.id + "[*?]:{";
-		TestedEntry released = acquire(attempt(namespace + "released}", LockMode.EFFICIENCY, LONG));
-		acquire(attempt(namespace + "ended}", LockMode.EFFICIENCY, shortTtl()));
+		LockEntry released = acquire(attempt(namespace + "released}", LockMode.EFFICIENCY, LONG));
+		letEnd(acquire(attempt(namespace + "ended}", LockMode.EFFICIENCY, shortTtl())));
 		for (String key : List.of("a", "b", "żółw / ~ 🔒")) {
 			acquire(attempt(namespace + key + "}", LockMode.EFFICIENCY, LONG));
 		}
@@ -154,7 +155,7 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	void efficiencyAndCorrectnessOfOneNameExcludeEachOther(LockMode mode) {
 		assumeSupported(LockMode.CORRECTNESS);
 		LockMode other = (mode == LockMode.EFFICIENCY) ? LockMode.CORRECTNESS : LockMode.EFFICIENCY;
-		TestedEntry lease = acquire(attempt(mode, LONG));
+		LockEntry lease = acquire(attempt(mode, LONG));
 		assertBusy(attempt(other, LONG));
 		assertThat(release(lease)).isEqualTo(Ownership.HELD);
 		acquire(attempt(other, LONG));
@@ -174,8 +175,8 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	@EnumSource
 	void repeatedRequestIsGrantedAgainWithTheSameToken(LockMode mode) {
 		LockAttempt attempt = attempt(mode, LONG);
-		TestedEntry first = acquire(attempt);
-		TestedEntry second = acquire(attempt);
+		LockEntry first = acquire(attempt);
+		LockEntry second = acquire(attempt);
 		assertThat(second.fencingToken()).isEqualTo(first.fencingToken());
 		assertBusy(attempt(mode, LONG));
 		assertThat(release(second)).isEqualTo(Ownership.HELD);
@@ -191,7 +192,7 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	void tokensRiseWithEveryAcquisition() {
 		FencingToken last = null;
 		for (int i = 0; i < 200; i++) {
-			TestedEntry lease = acquire(attempt(LockMode.CORRECTNESS, LONG));
+			LockEntry lease = acquire(attempt(LockMode.CORRECTNESS, LONG));
 			last = requireNewer(lease, last);
 			assertThat(release(lease)).isEqualTo(Ownership.HELD);
 		}
@@ -201,13 +202,15 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	void tokensRiseWhenEntriesExpire() {
 		FencingToken last = null;
 		for (int i = 0; i < 4; i++) {
-			last = requireNewer(acquireWhenFree(attempt(LockMode.CORRECTNESS, shortTtl())), last);
+			LockEntry lease = acquireWhenFree(attempt(LockMode.CORRECTNESS, shortTtl()));
+			last = requireNewer(lease, last);
+			letEnd(lease);
 		}
 	}
 
 	@Test
 	void tokensCanBeRaisedButNotLowered() {
-		TestedEntry first = acquire(attempt(LockMode.CORRECTNESS, LONG));
+		LockEntry first = acquire(attempt(LockMode.CORRECTNESS, LONG));
 		release(first);
 		long raised = first.fencingToken().value() + Duration.ofDays(1).toNanos() / 1000;
 		raiseToken(raised);
@@ -227,40 +230,75 @@ public abstract class LockBackendContract extends LockBackendSteps {
 
 	@Test
 	void renewalKeepsTheToken() {
-		TestedEntry lease = acquire(attempt(LockMode.CORRECTNESS, LONG));
+		LockEntry lease = acquire(attempt(LockMode.CORRECTNESS, LONG));
 		FencingToken token = lease.fencingToken();
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, LONG)).isEqualTo(Ownership.HELD);
 		assertThat(lease.fencingToken()).isEqualTo(token);
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void releaseFreesTheLockOnce(LockMode mode) {
-		TestedEntry lease = acquire(attempt(mode, LONG));
+		LockEntry lease = acquire(attempt(mode, LONG));
 		assertThat(release(lease)).isEqualTo(Ownership.HELD);
 		assertThat(release(lease)).isEqualTo(Ownership.EXPIRED);
-		TestedEntry next = acquire(attempt(mode, LONG));
+		LockEntry next = acquire(attempt(mode, LONG));
 		assertThat(release(lease)).isEqualTo(Ownership.TAKEN);
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.TAKEN);
+		assertThat(Entries.renew(lease, LONG)).isEqualTo(Ownership.TAKEN);
 		assertStillHeld(next);
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void entryOfACrashedHolderVanishesNotBeforeTheLeaseIsOver(LockMode mode) {
-		TestedEntry lease = acquire(attempt(mode, shortTtl()));
-		assertThat(lease.validUntil() - System.nanoTime()).isLessThanOrEqualTo(shortTtl().toNanos());
+		LockAttempt attempt = attempt(mode, shortTtl());
+		long start = System.nanoTime();
+		assumeThat(hasTtl(acquire(attempt))).as("entries have a ttl").isTrue();
 		acquireWhenFree(attempt(mode, LONG));
-		assertThat(System.nanoTime() - lease.validUntil()).as("granted to another after the end, in ns")
-			.isNotNegative();
+		assertShortTtlHasElapsed(start);
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void leaseThatIsNotRenewedEndsBeforeTheNextHolderGetsTheLock(LockMode mode) {
+		try (LockTemplate template = template();
+				LockLease lease = template.acquireDetached(request(mode, shortTtl()))) {
+			assertEndsBeforeTheNextHolderGetsTheLock(lease);
+		}
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void shortenedLeaseEndsBeforeTheNextHolderGetsTheLock(LockMode mode) {
+		try (LockTemplate template = template(); LockLease lease = template.acquireDetached(request(mode, LONG))) {
+			long start = System.nanoTime();
+			try {
+				lease.extend(shortTtl());
+			}
+			catch (LockLostException ex) {
+				// Only if the machine stood still for longer than the ttl
+				assertShortTtlHasElapsed(start);
+			}
+			assertEndsBeforeTheNextHolderGetsTheLock(lease);
+		}
+	}
+
+	private void assertEndsBeforeTheNextHolderGetsTheLock(LockLease lease) {
+		long now = System.nanoTime();
+		Duration remaining = lease.remaining();
+		assertThat(remaining).isLessThanOrEqualTo(shortTtl());
+		acquireWhenFree(attempt(lease.mode(), LONG));
+		assertThat(lease.isValid()).isFalse();
+		assertThat(Duration.ofNanos(System.nanoTime() - now)).isGreaterThanOrEqualTo(remaining);
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void expiredLeaseIsNeitherRenewedNorCreatedAgain(LockMode mode) {
-		TestedEntry lease = acquire(attempt(mode, shortTtl()));
+		LockEntry lease = acquire(attempt(mode, shortTtl()));
+		letEnd(lease);
 		awaitExpiry(shortTtl());
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.EXPIRED);
+		assertThat(Entries.renew(lease, LONG)).isEqualTo(Ownership.EXPIRED);
 		assertThat(release(lease)).isEqualTo(Ownership.EXPIRED);
 		acquire(attempt(mode, LONG));
 	}
@@ -268,18 +306,19 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	@ParameterizedTest
 	@EnumSource
 	void releasedLeaseIsNeitherRenewedNorCreatedAgain(LockMode mode) {
-		TestedEntry lease = acquire(attempt(mode, LONG));
+		LockEntry lease = acquire(attempt(mode, LONG));
 		release(lease);
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.EXPIRED);
+		assertThat(Entries.renew(lease, LONG)).isEqualTo(Ownership.EXPIRED);
 		acquire(attempt(mode, LONG));
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void lostLeaseDoesNotTouchTheEntryOfTheNextHolder(LockMode mode) {
-		TestedEntry lost = acquire(attempt(mode, shortTtl()));
-		TestedEntry next = acquireWhenFree(attempt(mode, LONG));
-		assertThat(lost.renew(LONG.dividedBy(4))).isEqualTo(Ownership.TAKEN);
+		LockEntry lost = acquire(attempt(mode, shortTtl()));
+		letEnd(lost);
+		LockEntry next = acquireWhenFree(attempt(mode, LONG));
+		assertThat(Entries.renew(lost, LONG.dividedBy(4))).isEqualTo(Ownership.TAKEN);
 		assertThat(backend().find(attempt(mode, LONG).name())).isNotNull().satisfies((entry) -> {
 			if (entry.remaining() != null) {
 				assertThat(entry.remaining()).isGreaterThan(LONG.dividedBy(2));
@@ -287,37 +326,51 @@ public abstract class LockBackendContract extends LockBackendSteps {
 		});
 		assertThat(release(lost)).isEqualTo(Ownership.TAKEN);
 		assertStillHeld(next);
-		assertThat(next.renew(shortTtl())).isEqualTo(Ownership.HELD);
-		assertThat(lost.renew(LONG)).isNotEqualTo(Ownership.HELD);
-		acquireWhenFree(attempt(mode, LONG));
-		assertThat(System.nanoTime() - next.validUntil()).isNotNegative();
+		long start = System.nanoTime();
+		assertThat(Entries.renew(next, shortTtl())).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lost, LONG)).isNotEqualTo(Ownership.HELD);
+		if (hasTtl(next)) {
+			acquireWhenFree(attempt(mode, LONG));
+			assertShortTtlHasElapsed(start);
+		}
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void renewalProlongs(LockMode mode) {
-		TestedEntry lease = acquire(attempt(mode, shortTtl()));
-		long before = lease.validUntil();
-		while (lease.renew(LONG) != Ownership.HELD) {
-			assertThat(System.nanoTime() - before).as("refused after the end, in ns").isNotNegative();
-			// The machine stood still for longer than the ttl
-			lease = acquireWhenFree(attempt(mode, shortTtl()));
-			before = lease.validUntil();
+		try (LockTemplate template = template(); LockLease lease = prolonged(template, mode)) {
+			assertThat(lease.remaining()).isGreaterThan(shortTtl()).isLessThanOrEqualTo(LONG);
+			awaitTime(shortTtl());
+			assertBusy(attempt(LockMode.EFFICIENCY, LONG));
+			lease.extend(LONG);
 		}
-		assertThat(lease.validUntil() - before).isPositive();
-		assertThat(lease.validUntil() - System.nanoTime()).isLessThanOrEqualTo(LONG.toNanos());
-		awaitTime(shortTtl());
-		assertStillHeld(lease);
+	}
+
+	private LockLease prolonged(LockTemplate template, LockMode mode) {
+		while (true) {
+			LockLease lease = template.acquireDetached(request(mode, shortTtl()));
+			long end = System.nanoTime() + lease.remaining().toNanos();
+			try {
+				lease.extend(LONG);
+				return lease;
+			}
+			catch (LockLostException ex) {
+				// Only if the machine stood still for longer than the ttl
+				assertThat(System.nanoTime() - end).as("refused after the end, in ns").isNotNegative();
+				lease.close();
+			}
+		}
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void renewalShortens(LockMode mode) {
-		TestedEntry lease = acquire(attempt(mode, LONG));
-		assertThat(lease.renew(shortTtl())).isEqualTo(Ownership.HELD);
-		assertThat(lease.validUntil() - System.nanoTime()).isLessThanOrEqualTo(shortTtl().toNanos());
+		LockEntry lease = acquire(attempt(mode, LONG));
+		long start = System.nanoTime();
+		assertThat(Entries.renew(lease, shortTtl())).isEqualTo(Ownership.HELD);
+		assumeThat(hasTtl(lease)).as("entries have a ttl").isTrue();
 		acquireWhenFree(attempt(mode, LONG));
-		assertThat(System.nanoTime() - lease.validUntil()).isNotNegative();
+		assertShortTtlHasElapsed(start);
 	}
 
 	@ParameterizedTest
@@ -344,9 +397,9 @@ public abstract class LockBackendContract extends LockBackendSteps {
 	private void assertThatNameWorks(String name) {
 		for (LockMode mode : LockMode.values()) {
 			if (backend().supports(mode)) {
-				TestedEntry lease = acquire(attempt(name, mode, LONG));
+				LockEntry lease = acquire(attempt(name, mode, LONG));
 				assertBusy(attempt(name, mode, LONG));
-				assertThat(lease.renew(LONG)).isEqualTo(Ownership.HELD);
+				assertThat(Entries.renew(lease, LONG)).isEqualTo(Ownership.HELD);
 				assertThat(release(lease)).isEqualTo(Ownership.HELD);
 			}
 		}

@@ -8,9 +8,12 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -81,28 +84,64 @@ abstract class LockBackendSteps {
 		assumeThat(backend().supports(mode)).as("supports " + mode).isTrue();
 	}
 
-	TestedEntry acquire(LockAttempt attempt) {
-		return TestedEntry.granted(backend(), attempt);
+	LockEntry acquire(LockAttempt attempt) {
+		return Entries.granted(backend(), attempt);
 	}
 
-	TestedEntry acquireWhenFree(LockAttempt attempt) {
+	LockEntry acquireWhenFree(LockAttempt attempt) {
 		return await().pollDelay(Duration.ZERO)
 			.pollInterval(Duration.ofMillis(1))
 			.ignoreExceptionsInstanceOf(AssertionError.class)
-			.until(() -> TestedEntry.granted(backend(), attempt), Objects::nonNull);
+			.until(() -> Entries.granted(backend(), attempt), Objects::nonNull);
 	}
 
 	void assertBusy(LockAttempt attempt) {
-		assertThat(TestedEntry.acquire(backend(), attempt)).isInstanceOf(Acquisition.Busy.class);
+		assertThat(Entries.acquire(backend(), attempt)).isInstanceOf(Acquisition.Busy.class);
 	}
 
-	void assertStillHeld(TestedEntry lease) {
+	void assertStillHeld(LockEntry lease) {
 		assertBusy(attempt(LockMode.EFFICIENCY, LONG));
-		assertThat(lease.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, LONG)).isEqualTo(Ownership.HELD);
 	}
 
-	static Ownership release(TestedEntry lease) {
-		return lease.release().join();
+	/** Return whether the store ends an entry by its ttl, and not with a session. */
+	static boolean hasTtl(LockEntry entry) {
+		return entry.sessionNanos() == Long.MAX_VALUE;
+	}
+
+	/** Let an entry with a short ttl end, also in a store that ignores the ttl. */
+	static void letEnd(LockEntry entry) {
+		if (!hasTtl(entry)) {
+			release(entry);
+		}
+	}
+
+	/**
+	 * Assert that the short ttl has elapsed, on a clock that may be slightly faster.
+	 * @param start the time before the request that has set the ttl
+	 */
+	void assertShortTtlHasElapsed(long start) {
+		assertThat(Duration.ofNanos(System.nanoTime() - start)).as("time until another holder got the lock")
+			.isGreaterThanOrEqualTo(shortTtl().minusMillis(5));
+	}
+
+	/** Return a template whose key {@code key} is the lock of the attempts. */
+	LockTemplate template() {
+		return new LockTemplate(backend(), new LockSettings(this.id));
+	}
+
+	/** Return a request for the lock of the attempts, without renewal. */
+	LockRequest request(LockMode mode, Duration ttl) {
+		assumeSupported(mode);
+		return LockRequest.of("key")
+			.withMode(mode)
+			.withTtl(ttl)
+			.withAutoRenew(false)
+			.withWaitTime(Duration.ofMinutes(1));
+	}
+
+	static Ownership release(LockEntry lease) {
+		return lease.release().toCompletableFuture().join();
 	}
 
 	/**
@@ -120,7 +159,7 @@ abstract class LockBackendSteps {
 		await().pollInterval(Duration.ofMillis(5)).until(() -> System.nanoTime() - end > 0);
 	}
 
-	static FencingToken requireNewer(TestedEntry lease, @Nullable FencingToken last) {
+	static FencingToken requireNewer(LockEntry lease, @Nullable FencingToken last) {
 		FencingToken token = lease.fencingToken();
 		assertThat(token).isNotNull();
 		if (last != null) {

@@ -12,12 +12,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -56,14 +59,17 @@ class EtcdErrorTests {
 	void ttlBelowASecondIsRoundedUpAndReportedOnce(CapturedOutput output) {
 		try (EtcdProcess process = new EtcdProcess(Duration.ofSeconds(5), this.server.endpoint())) {
 			for (int i = 0; i < 2; i++) {
-				TestedEntry lease = process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, Duration.ofMillis(300)));
-				assertThat(lease.validUntil() - System.nanoTime()).isLessThan(Duration.ofMillis(300).toNanos());
+				LockEntry lease = process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, Duration.ofMillis(300)));
 				// A slow machine can outlast this ttl
-				assertThat(lease.release().join()).isIn(Ownership.HELD, Ownership.EXPIRED);
+				assertThat(lease.release().toCompletableFuture().join()).isIn(Ownership.HELD, Ownership.EXPIRED);
 			}
 			assertThat(output).containsOnlyOnce("PT0.3S, which etcd rounds up to PT1S");
 			process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, Duration.ofSeconds(2))).release();
 			assertThat(output).doesNotContain("PT2S");
+			LockRequest request = LockRequest.of("k").withTtl(Duration.ofMillis(300)).withAutoRenew(false);
+			try (LockLease lease = process.template.acquireDetached(request.withWaitTime(TTL))) {
+				assertThat(lease.remaining()).isLessThan(Duration.ofMillis(300));
+			}
 		}
 	}
 
@@ -75,11 +81,11 @@ class EtcdErrorTests {
 						LongTtl.settings("app"))) {
 			EtcdLockBackend backend = new EtcdLockBackend(client, Duration.ofSeconds(5), "etcd");
 			template.execute("k", (lease) -> null);
-			TestedEntry lease = TestedEntry.granted(backend, EtcdProcess.attempt(LockMode.CORRECTNESS, TTL));
+			LockEntry lease = Entries.granted(backend, EtcdProcess.attempt(LockMode.CORRECTNESS, TTL));
 			long end = System.nanoTime() + Duration.ofSeconds(6).toNanos();
 			await().until(() -> System.nanoTime() - end > 0);
-			assertThat(lease.renew(TTL)).isEqualTo(Ownership.HELD);
-			assertThat(lease.renew(TTL.plusSeconds(10))).isEqualTo(Ownership.HELD);
+			assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.HELD);
+			assertThat(Entries.renew(lease, TTL.plusSeconds(10))).isEqualTo(Ownership.HELD);
 			assertThat(lease.release()).isCompletedWithValue(Ownership.HELD);
 			this.server.restart();
 			this.server.awaitHealth();
@@ -99,7 +105,7 @@ class EtcdErrorTests {
 		try (Client client = client(user, password)) {
 			EtcdLockBackend backend = new EtcdLockBackend(client, Duration.ofSeconds(5), this.server.endpoint());
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(backend,
+				.isThrownBy(() -> Entries.acquire(backend,
 						new LockAttempt(name, "me", LockMode.CORRECTNESS, Duration.ofSeconds(1), "'k'")))
 				.withMessageContainingAll(hints)
 				.satisfies((ex) -> assertThat(ex.isRetryable()).as(ex.getMessage()).isFalse());

@@ -10,8 +10,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -20,12 +22,15 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -37,6 +42,7 @@ import static org.awaitility.Awaitility.await;
  */
 @Tag("slow")
 @UsesServer("etcd")
+@ExtendWith(OutputCaptureExtension.class)
 class EtcdFaultTests {
 
 	private static final Duration LONG = Duration.ofMinutes(1);
@@ -53,11 +59,10 @@ class EtcdFaultTests {
 	@BeforeEach
 	void connect() {
 		for (EtcdProcess each : new EtcdProcess[] { this.process, this.direct }) {
-			await().ignoreExceptions()
-				.until(() -> each.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE))
-					.release()
-					.join() == Ownership.HELD);
+			each.template.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS).withWaitTime(LONG),
+					(lease) -> null);
 		}
+		await().until(() -> !this.direct.exists());
 	}
 
 	@AfterEach
@@ -78,8 +83,7 @@ class EtcdFaultTests {
 	@EnumSource
 	void lostReplyIsUnavailableAndTheUnknownGrantIsReleased(LockMode mode) {
 		this.process.lostReplies.lose("Txn", 1);
-		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.process.backend, EtcdProcess.attempt(mode, LongTtl.VALUE)))
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> this.process.lease(mode))
 			.withMessageContainingAll("'k'", "127.0.0.1:" + this.proxy.port(), "reply lost")
 			.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
 		await().until(() -> !this.direct.exists());
@@ -101,8 +105,8 @@ class EtcdFaultTests {
 	@Test
 	void requestThatArrivesLateLeavesNothingBehind() throws Exception {
 		this.proxy.onlyRequestsWith(EtcdProcess.NAME).holdRequests();
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> TestedEntry
-			.acquire(this.process.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)));
+		assertThatExceptionOfType(LockUnavailableException.class)
+			.isThrownBy(() -> this.process.lease(LockMode.CORRECTNESS));
 		assertThat(this.direct.exists()).isFalse();
 		this.proxy.releaseRequests();
 		this.direct.template.execute(LockRequest.of("k").withWaitTime(LONG), (lease) -> null);
@@ -116,7 +120,7 @@ class EtcdFaultTests {
 			LockAttempt attempt = EtcdProcess.attempt(LockMode.CORRECTNESS, Duration.ofSeconds(1));
 			this.proxy.onlyRequestsWith(attempt.owner()).holdRequests();
 			CompletableFuture<Acquisition> answer = CompletableFuture
-				.supplyAsync(() -> TestedEntry.acquire(patient.backend, attempt));
+				.supplyAsync(() -> Entries.acquire(patient.backend, attempt));
 			await().until(() -> this.proxy.held() == 1);
 			await().until(() -> this.server.leases() == 0);
 			this.proxy.releaseRequests();
@@ -144,34 +148,46 @@ class EtcdFaultTests {
 
 	@Test
 	void releaseWithALostReplyEndsTheLockButNeverTheNextOne() throws Exception {
-		TestedEntry first = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+		LockEntry first = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		this.process.lostReplies.lose("Txn", 1);
 		assertThat(first.release()).failsWithin(LONG);
-		TestedEntry second = this.direct.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+		LockEntry second = this.direct.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		assertThat(first.release()).succeedsWithin(LONG).isEqualTo(Ownership.TAKEN);
-		assertThat(second.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(second, LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
-	void releaseThatDidNotArriveIsRepeatedWhenTheNetworkHeals() {
-		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+	void releaseThatDidNotArriveIsRepeatedWhenTheNetworkHeals(CapturedOutput output) {
+		LockLease lease = this.process.lease(LockMode.CORRECTNESS);
 		this.proxy.blackhole();
-		assertThat(lease.release()).failsWithin(LONG);
+		lease.close();
+		assertThat(output).contains("could not be released");
+		// Discards the first request
+		this.proxy.cutAll();
 		this.proxy.heal();
 		await().until(() -> !this.direct.exists());
 	}
 
 	@Test
 	void changeOfTheTtlWithALostReplyNeverMakesTheLeaseValidForTooLong() {
-		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+		try (LockLease lease = this.process.lease(LockMode.CORRECTNESS)) {
+			Duration shorter = Duration.ofSeconds(4);
+			this.process.lostReplies.lose("Txn", 1);
+			assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.extend(shorter));
+			assertThat(lease.remaining()).isLessThan(shorter);
+		}
+	}
+
+	@Test
+	void nextRenewalUndoesAChangeOfTheTtlWithALostReply() {
+		LockEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		Duration shorter = Duration.ofSeconds(4);
 		this.process.lostReplies.lose("Txn", 1);
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.renew(shorter));
-		assertThat(lease.validUntil() - System.nanoTime()).isLessThan(shorter.toNanos());
-		assertThat(lease.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> Entries.renew(lease, shorter));
+		assertThat(Entries.renew(lease, LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 		long end = System.nanoTime() + shorter.plusSeconds(3).toNanos();
 		await().until(() -> System.nanoTime() - end > 0);
-		assertThat(lease.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, LongTtl.VALUE)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
@@ -189,17 +205,17 @@ class EtcdFaultTests {
 
 	@Test
 	void killedServerKeepsLocksAndTokensOverItsRestart() {
-		TestedEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+		LockEntry lease = this.process.granted(EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		this.server.kill();
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.renew(LongTtl.VALUE));
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> Entries.renew(lease, LongTtl.VALUE));
 		this.server.restart();
 		this.server.awaitHealth();
 		await().ignoreExceptions()
-			.untilAsserted(() -> assertThat(lease.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD));
+			.untilAsserted(() -> assertThat(Entries.renew(lease, LongTtl.VALUE)).isEqualTo(Ownership.HELD));
 		LockAttempt next = EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE);
 		await().ignoreExceptions()
-			.untilAsserted(() -> assertThat(TestedEntry.acquire(this.direct.backend, next))
-				.isInstanceOf(Acquisition.Busy.class));
+			.untilAsserted(
+					() -> assertThat(Entries.acquire(this.direct.backend, next)).isInstanceOf(Acquisition.Busy.class));
 		assertThat(lease.release()).succeedsWithin(LONG);
 		assertThat(this.direct.granted(next).fencingToken().isNewerThan(lease.fencingToken())).isTrue();
 	}
@@ -212,8 +228,7 @@ class EtcdFaultTests {
 			.ignoreExceptionsMatching(
 					(ex) -> ex instanceof LockUnavailableException unavailable && unavailable.isRetryable())
 			.untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(this.process.backend,
-						EtcdProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)))
+				.isThrownBy(() -> this.process.lease(LockMode.CORRECTNESS))
 				.withMessageContainingAll("gone back in time", "'k'")
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse()));
 		assertThat(this.process.backend.assumptions(LockMode.CORRECTNESS)).extracting(Assumption::finding)
@@ -233,8 +248,8 @@ class EtcdFaultTests {
 				this.proxy.cutAll();
 				long renewals = this.server.requests("LeaseKeepAlive");
 				await().until(() -> this.server.requests("LeaseKeepAlive") > renewals);
-				assertThat(TestedEntry.acquire(this.direct.backend,
-						EtcdProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE)))
+				assertThat(
+						Entries.acquire(this.direct.backend, EtcdProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE)))
 					.isInstanceOf(Acquisition.Busy.class);
 				assertThat(lease.isValid()).isTrue();
 			}

@@ -9,10 +9,13 @@ import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 
 /** A client with a backend and a template, as one process would have them. */
@@ -34,8 +37,13 @@ final class EtcdProcess implements AutoCloseable {
 		this.template = new LockTemplate(this.backend, LongTtl.settings("app"));
 	}
 
-	TestedEntry granted(LockAttempt attempt) {
-		return TestedEntry.granted(this.backend, attempt);
+	LockEntry granted(LockAttempt attempt) {
+		return Entries.granted(this.backend, attempt);
+	}
+
+	/** Try once to acquire the lock with the template. */
+	LockLease lease(LockMode mode) {
+		return this.template.acquireDetached(LockRequest.of("k").withMode(mode).withAutoRenew(false));
 	}
 
 	static LockAttempt attempt(LockMode mode, Duration ttl) {

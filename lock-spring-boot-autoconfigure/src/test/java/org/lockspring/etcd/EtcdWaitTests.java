@@ -15,8 +15,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend.Subscription;
-import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.CheckedThread;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.UsesServer;
@@ -84,7 +84,7 @@ class EtcdWaitTests {
 
 	@Test
 	void waiterOfACrashedHolderIsWokenByTheEndOfItsLease() {
-		TestedEntry.acquire(this.here.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, Duration.ofSeconds(1)));
+		Entries.acquire(this.here.backend, EtcdProcess.attempt(LockMode.CORRECTNESS, Duration.ofSeconds(1)));
 		waiter(this.there).join();
 	}
 

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.SteppedClock;
@@ -57,7 +58,7 @@ class JdbcClockTests {
 		JdbcLockBackendContract.createTable(database, platform);
 		this.clock.step(Duration.ofHours(hours));
 		try (JdbcLockBackend here = new JdbcLockBackend(database, Duration.ofDays(7), Duration.ofSeconds(10))) {
-			TestedEntry first = TestedEntry.granted(here, JdbcWaiter.attempt(Duration.ofMinutes(10)));
+			LockEntry first = Entries.granted(here, JdbcWaiter.attempt(Duration.ofMinutes(10)));
 			try (TestJvm there = TestJvm.start(this.clock, List.of(), JdbcWaiter.class,
 					List.of(url, user, (password != null) ? password : "", TTL.toString()))) {
 				there.awaitOutput("busy");
@@ -67,11 +68,11 @@ class JdbcClockTests {
 				assertThat(there.output()).doesNotContain("granted");
 				first.release().toCompletableFuture().join();
 				there.awaitOutput("granted");
-				assertThat(TestedEntry.acquire(here, JdbcWaiter.attempt(TTL))).isInstanceOf(Acquisition.Busy.class);
+				assertThat(Entries.acquire(here, JdbcWaiter.attempt(TTL))).isInstanceOf(Acquisition.Busy.class);
 				there.kill();
 				// With the wrong clock, the entry would end an hour later
-				TestedEntry next = await().atMost(Duration.ofMinutes(1))
-					.until(() -> TestedEntry.ifFree(here, JdbcWaiter.attempt(TTL)), Optional::isPresent)
+				LockEntry next = await().atMost(Duration.ofMinutes(1))
+					.until(() -> Entries.ifFree(here, JdbcWaiter.attempt(TTL)), Optional::isPresent)
 					.orElseThrow();
 				assertThat(next.fencingToken().value()).isGreaterThan(Long.parseLong(word(there, "granted")));
 			}

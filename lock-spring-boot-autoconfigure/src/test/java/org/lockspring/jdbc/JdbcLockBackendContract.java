@@ -38,13 +38,14 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.HandOverLimits;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -137,25 +138,25 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		return new LockAttempt(name, UUID.randomUUID().toString(), LockMode.CORRECTNESS, ttl, "'" + name + "'");
 	}
 
-	static TestedEntry acquire(LockBackend backend, String name) {
-		Acquisition acquisition = TestedEntry.acquire(backend, attempt(name, TTL));
+	static LockEntry acquire(LockBackend backend, String name) {
+		Acquisition acquisition = Entries.acquire(backend, attempt(name, TTL));
 		assertThat(acquisition).isInstanceOf(Acquisition.Granted.class);
-		return TestedEntry.of(acquisition);
+		return Entries.granted(acquisition);
 	}
 
 	private static boolean isBusy(LockBackend backend, String name) {
-		return TestedEntry.acquire(backend, attempt(name, TTL)) instanceof Acquisition.Busy;
+		return Entries.acquire(backend, attempt(name, TTL)) instanceof Acquisition.Busy;
 	}
 
-	private Acquisition handOver(TestedEntry from, LockAttempt attempt) {
-		return this.backend.handOver(from.entry(), attempt).toCompletableFuture().join();
+	private Acquisition handOver(LockEntry from, LockAttempt attempt) {
+		return this.backend.handOver(from, attempt).toCompletableFuture().join();
 	}
 
-	private static Ownership release(TestedEntry lease) {
+	private static Ownership release(LockEntry lease) {
 		return lease.release().toCompletableFuture().join();
 	}
 
-	private static long token(TestedEntry lease) {
+	private static long token(LockEntry lease) {
 		return lease.fencingToken().value();
 	}
 
@@ -179,9 +180,9 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		for (LockMode mode : LockMode.values()) {
 			for (String name : List.of("new-for-" + mode, "new-for-" + mode, "another-for-" + mode)) {
 				LockAttempt attempt = new LockAttempt(name, UUID.randomUUID().toString(), mode, TTL, "");
-				TestedEntry lease = TestedEntry.granted(backend, attempt);
+				LockEntry lease = Entries.granted(backend, attempt);
 				assertThat(counted.andReset()).as("to acquire").hasSize(1);
-				lease.renew(TTL);
+				Entries.renew(lease, TTL);
 				assertThat(counted.andReset()).as("to renew").hasSize(1);
 				release(lease);
 				assertThat(counted.andReset()).as("to release").hasSize(1);
@@ -201,8 +202,8 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 	void callersTransactionNeitherHidesNorUndoesWhatIsLocked() {
 		DataSource shared = new TransactionAwareDataSourceProxy(this.pool);
 		for (JdbcLockBackend own : List.of(backend(this.pool), backend(shared))) {
-			TestedEntry before = acquire(own, "before");
-			TestedEntry[] inside = new TestedEntry[1];
+			LockEntry before = acquire(own, "before");
+			LockEntry[] inside = new LockEntry[1];
 			new TransactionTemplate(new JdbcTransactionManager(this.pool)).executeWithoutResult((status) -> {
 				new JdbcTemplate(this.pool).queryForList("SELECT 1 FROM lock_entry");
 				inside[0] = acquire(own, "inside");
@@ -265,12 +266,12 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		JdbcLockBackend routed = backend(
 				new LazyConnectionDataSourceProxy(tenants(tenant, this.pool, anotherDatabase())));
 		tenant.set("a");
-		TestedEntry lease = acquire(routed, "k");
+		LockEntry lease = acquire(routed, "k");
 		assertThat(isBusy(this.backend, "k")).isTrue();
 		tenant.set("b");
 		assertThat(release(acquire(routed, "k"))).isEqualTo(Ownership.HELD);
 		tenant.remove();
-		assertThat(lease.renew(TTL)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.HELD);
 		assertThat(release(lease)).isEqualTo(Ownership.HELD);
 		assertThat(isBusy(this.backend, "k")).isFalse();
 		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> acquire(routed, "k"))
@@ -323,7 +324,7 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		together(8, () -> {
 			JdbcLockBackend mine = ThreadLocalRandom.current().nextBoolean() ? this.backend : other;
 			for (int granted = 0; granted < 50;) {
-				Optional<TestedEntry> entry = TestedEntry.ifFree(mine, attempt("k", TTL));
+				Optional<LockEntry> entry = Entries.ifFree(mine, attempt("k", TTL));
 				if (entry.isPresent()) {
 					tokens.add(token(entry.get()));
 					assertThat(release(entry.get())).isEqualTo(Ownership.HELD);
@@ -337,13 +338,13 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 
 	@Test
 	void successorTakesOverFromTheHolderOnly() {
-		TestedEntry first = acquire(this.backend, "k");
+		LockEntry first = acquire(this.backend, "k");
 		LockAttempt next = attempt("k", TTL);
-		TestedEntry second = TestedEntry.of(handOver(first, next));
+		LockEntry second = Entries.granted(handOver(first, next));
 		assertThat(token(second)).isGreaterThan(token(first));
-		TestedEntry again = TestedEntry.of(handOver(first, next));
+		LockEntry again = Entries.granted(handOver(first, next));
 		assertThat(token(again)).isEqualTo(token(second));
-		assertThat(first.renew(TTL)).isEqualTo(Ownership.TAKEN);
+		assertThat(Entries.renew(first, TTL)).isEqualTo(Ownership.TAKEN);
 		assertThat(handOver(first, attempt("k", TTL))).isInstanceOf(Acquisition.Busy.class);
 		assertThat(release(second)).isEqualTo(Ownership.HELD);
 	}
@@ -364,10 +365,10 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 			int count = 0;
 			while (System.nanoTime() - end < 0) {
 				int key = ThreadLocalRandom.current().nextInt(5);
-				Optional<TestedEntry> entry = TestedEntry.ifFree(ThreadLocalRandom.current().nextBoolean() ? one : two,
+				Optional<LockEntry> entry = Entries.ifFree(ThreadLocalRandom.current().nextBoolean() ? one : two,
 						attempt("key-" + key, TTL));
 				if (entry.isPresent()) {
-					assertThat(entry.get().renew(TTL)).isEqualTo(Ownership.HELD);
+					assertThat(Entries.renew(entry.get(), TTL)).isEqualTo(Ownership.HELD);
 					assertThat(release(entry.get())).isEqualTo(Ownership.HELD);
 					count++;
 				}

@@ -15,17 +15,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -34,6 +39,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What becomes of locks when the database, or the way to it, fails.
  */
+@ExtendWith(OutputCaptureExtension.class)
 abstract class JdbcLockFaultContract {
 
 	/** Longer than a database without a fault stands still on a busy machine. */
@@ -44,6 +50,8 @@ abstract class JdbcLockFaultContract {
 	private static final LockRequest REQUEST = LockRequest.of("k")
 		.withMode(LockMode.CORRECTNESS)
 		.withWaitTime(Duration.ofMinutes(1));
+
+	private static final LockRequest ONCE = REQUEST.withWaitTime(Duration.ZERO).withAutoRenew(false);
 
 	private final List<AutoCloseable> opened = new ArrayList<>();
 
@@ -114,12 +122,12 @@ abstract class JdbcLockFaultContract {
 		return new LockAttempt("app:{k}", UUID.randomUUID().toString(), LockMode.CORRECTNESS, LONG, "'k'");
 	}
 
-	private static Optional<TestedEntry> tryAcquire(JdbcLockBackend backend) {
-		return TestedEntry.ifFree(backend, attempt());
+	private static Optional<LockEntry> tryAcquire(JdbcLockBackend backend) {
+		return Entries.ifFree(backend, attempt());
 	}
 
-	private static void assertUnavailable(JdbcLockBackend backend) {
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> tryAcquire(backend))
+	private static void assertUnavailable(LockTemplate template) {
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> template.acquireDetached(ONCE))
 			.withMessageContaining("'k'")
 			.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
 	}
@@ -131,7 +139,7 @@ abstract class JdbcLockFaultContract {
 	@Test
 	void grantThatNobodyLearnedOfIsGivenBack() {
 		this.proxy.onlyRequestsWith("INTO lock_entry").swallowReplies(1);
-		assertUnavailable(this.backend);
+		assertUnavailable(this.template);
 		assertThat(this.proxy.swallowed()).isEqualTo(1);
 		awaitFree();
 	}
@@ -139,8 +147,8 @@ abstract class JdbcLockFaultContract {
 	@Test
 	void grantThatComesAfterItsCallerHasGoneIsGivenBack() {
 		this.proxy.onlyRequestsWith("INTO lock_entry").holdRequests();
-		assertUnavailable(this.backend);
-		TestedEntry other = tryAcquire(this.direct).orElseThrow();
+		assertUnavailable(this.template);
+		LockEntry other = tryAcquire(this.direct).orElseThrow();
 		assertThat(other.release()).isCompletedWithValue(Ownership.HELD);
 		this.proxy.releaseRequests();
 		awaitFree();
@@ -148,19 +156,20 @@ abstract class JdbcLockFaultContract {
 
 	@Test
 	void lostReplyOfAReleaseNeverEndsTheNextLock() {
-		TestedEntry first = tryAcquire(this.backend).orElseThrow();
+		LockEntry first = tryAcquire(this.backend).orElseThrow();
 		this.proxy.onlyRequestsWith("expires_at = 0").swallowReplies(1);
-		assertThat(first.release()).isCompletedExceptionally();
-		TestedEntry second = tryAcquire(this.direct).orElseThrow();
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(first::release);
+		LockEntry second = tryAcquire(this.direct).orElseThrow();
 		await().ignoreExceptions().until(() -> first.release().toCompletableFuture().join() == Ownership.TAKEN);
-		assertThat(second.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(second, LONG)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
-	void releaseWhoseConnectionBrokeIsMadeUpForWhenTheDatabaseIsBack() {
-		TestedEntry lease = tryAcquire(this.backend).orElseThrow();
+	void releaseWhoseConnectionBrokeIsMadeUpForWhenTheDatabaseIsBack(CapturedOutput output) {
+		LockLease lease = this.template.acquireDetached(ONCE);
 		this.proxy.blackhole();
-		assertThat(lease.release()).isCompletedExceptionally();
+		lease.close();
+		assertThat(output).contains("could not be released");
 		this.proxy.cutAll();
 		this.proxy.heal();
 		awaitFree();
@@ -191,19 +200,20 @@ abstract class JdbcLockFaultContract {
 				awaitFree();
 				return null;
 			}));
-		assertUnavailable(this.backend);
+		assertUnavailable(this.template);
 		this.proxy.heal();
 		await().ignoreExceptions()
 			.atMost(20, TimeUnit.SECONDS)
-			.until(() -> TestedEntry.acquire(this.backend, attempt()) instanceof Acquisition.Busy);
+			.until(() -> Entries.acquire(this.backend, attempt()) instanceof Acquisition.Busy);
 	}
 
 	@Test
 	void stoppedDatabaseIsUnavailableInTimeAndTheHolderLearnsOfItsLoss() {
+		LockTemplate other = open(new LockTemplate(this.direct, LongTtl.settings("app")));
 		assertThatExceptionOfType(LockOutcomeUnknownException.class)
 			.isThrownBy(() -> this.template.execute(REQUEST.withTtl(Duration.ofSeconds(1)), (lease) -> {
 				stop();
-				CompletableFuture<Void> call = CompletableFuture.runAsync(() -> assertUnavailable(this.direct));
+				CompletableFuture<Void> call = CompletableFuture.runAsync(() -> assertUnavailable(other));
 				try {
 					assertThat(call).succeedsWithin(TIMEOUT.multipliedBy(5));
 				}
@@ -221,7 +231,7 @@ abstract class JdbcLockFaultContract {
 
 	@Test
 	void waiterOutlivesAStopOfTheDatabase() throws Exception {
-		TestedEntry holder = tryAcquire(this.direct).orElseThrow();
+		LockEntry holder = tryAcquire(this.direct).orElseThrow();
 		CompletableFuture<String> waiter = CompletableFuture
 			.supplyAsync(() -> this.template.execute(REQUEST, (lease) -> "done"));
 		await().pollDelay(Duration.ofMillis(300)).until(() -> !waiter.isDone());
@@ -234,12 +244,12 @@ abstract class JdbcLockFaultContract {
 
 	@Test
 	void crashOfTheDatabaseEndsNoLockAndTokensRise() {
-		TestedEntry lease = tryAcquire(this.backend).orElseThrow();
+		LockEntry lease = tryAcquire(this.backend).orElseThrow();
 		crash();
 		await().ignoreExceptions().atMost(1, TimeUnit.MINUTES).until(() -> tryAcquire(this.direct).isEmpty());
-		await().ignoreExceptions().until(() -> lease.renew(LONG) == Ownership.HELD);
+		await().ignoreExceptions().until(() -> Entries.renew(lease, LONG) == Ownership.HELD);
 		assertThat(lease.release()).isCompletedWithValue(Ownership.HELD);
-		TestedEntry next = tryAcquire(this.direct).orElseThrow();
+		LockEntry next = tryAcquire(this.direct).orElseThrow();
 		assertThat(next.fencingToken().isNewerThan(lease.fencingToken())).isTrue();
 	}
 

@@ -6,7 +6,7 @@ import java.util.UUID;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A process that tries until it has the lock, and keeps it until it is killed. */
@@ -25,7 +25,7 @@ final class JdbcWaiter {
 			String last = "";
 			while (true) {
 				// The repeated request of a holder is granted too, and prolongs its entry
-				String answer = (TestedEntry.acquire(backend, attempt) instanceof Acquisition.Granted granted)
+				String answer = (Entries.acquire(backend, attempt) instanceof Acquisition.Granted granted)
 						? "granted " + granted.entry().fencingToken().value() : "busy";
 				if (!answer.equals(last)) {
 					System.out.println(answer);

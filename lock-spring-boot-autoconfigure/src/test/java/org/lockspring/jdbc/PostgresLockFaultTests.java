@@ -8,11 +8,14 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.Entries;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -83,14 +86,14 @@ class PostgresLockFaultTests extends JdbcLockFaultContract {
 		jdbc.execute("ALTER DATABASE " + name + " SET default_transaction_read_only = on");
 		try (JdbcLockBackend backend = backend(this.database)) {
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(backend, attempt()))
+				.isThrownBy(() -> Entries.acquire(backend, attempt()))
 				.withMessageContaining("read-only")
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
 			jdbc.execute((StatementCallback<Boolean>) (statement) -> {
 				statement.execute("SET default_transaction_read_only = off");
 				return statement.execute("ALTER DATABASE " + name + " RESET default_transaction_read_only");
 			});
-			assertThat(TestedEntry.acquire(backend, attempt())).isInstanceOf(Acquisition.Granted.class);
+			assertThat(Entries.acquire(backend, attempt())).isInstanceOf(Acquisition.Granted.class);
 		}
 	}
 
@@ -114,7 +117,7 @@ class PostgresLockFaultTests extends JdbcLockFaultContract {
 	private void assertRefused(DataSource dataSource, String remedy) {
 		try (JdbcLockBackend backend = backend(dataSource)) {
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(backend, attempt()))
+				.isThrownBy(() -> Entries.acquire(backend, attempt()))
 				.withMessageContaining(remedy)
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse());
 		}
@@ -125,18 +128,19 @@ class PostgresLockFaultTests extends JdbcLockFaultContract {
 		JdbcTemplate jdbc = new JdbcTemplate(this.database);
 		jdbc.update("INSERT INTO lock_entry VALUES ('app:{k}', 'x', 1, 0)");
 		try (JdbcLockBackend backend = backend(this.database);
+				LockTemplate template = new LockTemplate(backend, LongTtl.settings("app"));
 				var connection = this.database.getConnection();
 				var statement = connection.createStatement()) {
 			connection.setAutoCommit(false);
 			statement.execute("SELECT * FROM lock_entry FOR UPDATE");
 			for (int i = 0; i < 2; i++) {
 				assertThatExceptionOfType(LockUnavailableException.class)
-					.isThrownBy(() -> TestedEntry.acquire(backend, attempt()));
+					.isThrownBy(() -> template.acquireDetached(LockRequest.of("k")));
 			}
 			await().until(() -> jdbc.queryForList("SELECT pid FROM pg_stat_activity WHERE wait_event_type = 'Lock'")
 				.isEmpty());
 			connection.rollback();
-			assertThat(TestedEntry.acquire(backend, attempt())).isInstanceOf(Acquisition.Granted.class);
+			assertThat(Entries.acquire(backend, attempt())).isInstanceOf(Acquisition.Granted.class);
 		}
 		catch (java.sql.SQLException ex) {
 			throw new IllegalStateException(ex);

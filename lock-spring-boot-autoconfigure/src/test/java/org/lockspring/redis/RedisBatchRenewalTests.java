@@ -15,7 +15,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -116,7 +116,7 @@ class RedisBatchRenewalTests {
 			return IntStream.range(0, count)
 				.mapToObj((i) -> new LockAttempt(name(i), UUID.randomUUID().toString(), LockMode.values()[i % 2], ttl,
 						"'k" + i + "'"))
-				.map((attempt) -> TestedEntry.granted(this.process.backend(), attempt).entry())
+				.map((attempt) -> Entries.granted(this.process.backend(), attempt))
 				.toList();
 		}
 

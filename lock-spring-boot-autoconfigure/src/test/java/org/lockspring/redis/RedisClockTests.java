@@ -10,10 +10,11 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.SteppedClock;
 import org.lockspring.testing.UsesServer;
@@ -56,12 +57,12 @@ class RedisClockTests {
 
 	@Test
 	void stepForwardFreesTheLockAndTheHolderLearnsOfItWhileTokensRise() {
-		TestedEntry first = acquire();
+		LockEntry first = acquire();
 		this.clock.step(Duration.ofHours(1));
-		TestedEntry second = acquire();
+		LockEntry second = acquire();
 		assertThat(second.fencingToken().isNewerThan(first.fencingToken())).isTrue();
-		assertThat(first.renew(TTL)).isEqualTo(Ownership.TAKEN);
-		assertThat(second.renew(TTL)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(first, TTL)).isEqualTo(Ownership.TAKEN);
+		assertThat(Entries.renew(second, TTL)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
@@ -78,14 +79,14 @@ class RedisClockTests {
 
 	@Test
 	void tokensRiseAlthoughTheClockStepsBack() {
-		TestedEntry first = acquire();
+		LockEntry first = acquire();
 		first.release().toCompletableFuture().join();
 		this.clock.step(Duration.ofDays(-1));
 		assertThat(acquire().fencingToken().isNewerThan(first.fencingToken())).isTrue();
 	}
 
-	private TestedEntry acquire() {
-		return TestedEntry.granted(this.backend,
+	private LockEntry acquire() {
+		return Entries.granted(this.backend,
 				new LockAttempt("app:{k}", UUID.randomUUID().toString(), LockMode.CORRECTNESS, TTL, "'k'"));
 	}
 

@@ -15,9 +15,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RespConnection;
@@ -95,7 +96,7 @@ class RedisErrorTests {
 	@Test
 	void largestCounterIsCountedExactly() {
 		this.server.command("SET", NAME + ":fence", "9007199254740989");
-		TestedEntry lease = TestedEntry.of(attempt(LockMode.CORRECTNESS));
+		LockEntry lease = Entries.granted(attempt(LockMode.CORRECTNESS));
 		assertThat(lease.fencingToken().value()).isEqualTo(9007199254740990L);
 	}
 
@@ -122,13 +123,13 @@ class RedisErrorTests {
 				"+get", "+del", "+pexpire", "+pttl", "+time", "+eval", "+evalsha", "+scan", "+publish", "+hello",
 				"+client", "+ping");
 		use(Connections.lettuce(this.server, "app", "secret"));
-		TestedEntry lease = TestedEntry.of(attempt(mode));
+		LockEntry lease = Entries.granted(attempt(mode));
 		assertThat(attempt(mode)).isInstanceOf(Acquisition.Busy.class);
 		assertThat(this.backend.findAll("app1:{", 10)).singleElement()
 			.usingRecursiveComparison()
 			.ignoringFields("remaining")
 			.isEqualTo(this.backend.find(NAME));
-		assertThat(lease.renew(Duration.ofSeconds(3))).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, Duration.ofSeconds(3))).isEqualTo(Ownership.HELD);
 		assertThat(lease.release()).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(Ownership.HELD);
 		assertThat((List<?>) this.server.command("ACL", "LOG")).isEmpty();
 	}
@@ -190,9 +191,9 @@ class RedisErrorTests {
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void fullMemoryRefusesToAcquireButNotToRenewAndRelease(LockMode mode) {
-		TestedEntry held = TestedEntry.of(attempt(mode));
+		LockEntry held = Entries.granted(attempt(mode));
 		this.server.command("CONFIG", "SET", "maxmemory", "1");
-		assertThat(held.renew(Duration.ofSeconds(5))).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(held, Duration.ofSeconds(5))).isEqualTo(Ownership.HELD);
 		assertThat(held.release()).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(Ownership.HELD);
 		failure(mode).isTransient().says("OOM");
 		assertThat(this.server.command("EXISTS", NAME)).isEqualTo(0L);
@@ -227,7 +228,7 @@ class RedisErrorTests {
 	}
 
 	private Acquisition attempt(LockMode mode) {
-		return TestedEntry.acquire(this.backend, new LockAttempt(NAME, UUID.randomUUID().toString(), mode,
+		return Entries.acquire(this.backend, new LockAttempt(NAME, UUID.randomUUID().toString(), mode,
 				Duration.ofSeconds(5), "'order:1' of OrderService#ship"));
 	}
 

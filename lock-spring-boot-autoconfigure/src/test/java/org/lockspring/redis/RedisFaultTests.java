@@ -10,15 +10,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
@@ -62,9 +64,13 @@ class RedisFaultTests {
 	private RedisDriver.Process connect(Duration timeout) {
 		RedisDriver.Process process = RedisDriver.LETTUCE.process(this.proxy.port(), timeout);
 		for (LockMode mode : LockMode.values()) {
+			LockAttempt attempt = attempt(mode);
 			await().pollDelay(Duration.ZERO)
 				.ignoreExceptions()
-				.until(() -> granted(process, mode).release().toCompletableFuture().join() == Ownership.HELD);
+				.until(() -> Entries.granted(process.backend(), attempt)
+					.release()
+					.toCompletableFuture()
+					.join() == Ownership.HELD);
 		}
 		return process;
 	}
@@ -80,12 +86,14 @@ class RedisFaultTests {
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void lostReplyIsUnavailableAndTheUnknownGrantIsGivenBack(LockMode mode) {
-		onlyAcquisitions(mode).swallowReplies(1);
-		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.impatient.backend(), attempt(mode)))
-			.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
-		await().until(() -> this.proxy.swallowed() == 1);
-		await().until(() -> !exists());
+		try (LockTemplate template = new LockTemplate(this.impatient.backend(), LongTtl.settings("app"))) {
+			onlyAcquisitions(mode).swallowReplies(1);
+			assertThatExceptionOfType(LockUnavailableException.class)
+				.isThrownBy(() -> template.acquireDetached(request(mode)))
+				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
+			await().until(() -> this.proxy.swallowed() == 1);
+			await().until(() -> !exists());
+		}
 	}
 
 	@ParameterizedTest
@@ -107,7 +115,7 @@ class RedisFaultTests {
 	void commandThatTheClientRepeatsAfterAReconnectIsGrantedOnceWithOneToken(LockMode mode) {
 		LockAttempt attempt = attempt(mode);
 		onlyAcquisitions(mode).cutAfterRequest();
-		TestedEntry lease = TestedEntry.granted(this.patient.backend(), attempt);
+		LockEntry lease = Entries.granted(this.patient.backend(), attempt);
 		assertThat(this.proxy.cut()).isEqualTo(1);
 		assertThat(this.server.command("GET", NAME))
 			.isEqualTo((lease.fencingToken() != null) ? attempt.owner() + ":" + lease.fencingToken() : attempt.owner());
@@ -120,29 +128,29 @@ class RedisFaultTests {
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void lateRequestLeavesNothingBehind(LockMode mode) {
-		this.proxy.holdRequests();
-		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.impatient.backend(), attempt(mode)));
-		assertThat(exists()).isFalse();
-		this.proxy.releaseRequests();
-		// The clean-up follows on the same connection, behind the request itself
-		await().until(() -> this.server.info("cmdstat_evalsha").contains("calls=") && !exists());
+		try (LockTemplate template = new LockTemplate(this.impatient.backend(), LongTtl.settings("app"))) {
+			this.proxy.holdRequests();
+			assertThatExceptionOfType(LockUnavailableException.class)
+				.isThrownBy(() -> template.acquireDetached(request(mode)));
+			assertThat(exists()).isFalse();
+			this.proxy.releaseRequests();
+			// The clean-up follows on the same connection, behind the request itself
+			await().until(() -> this.server.info("cmdstat_evalsha").contains("calls=") && !exists());
+		}
 	}
 
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void lostReplyOfAReleaseNeverEndsTheNextLock(LockMode mode) {
-		LockAttempt[] attempt = new LockAttempt[1];
-		TestedEntry first = await().ignoreExceptions().until(() -> {
-			attempt[0] = attempt(mode);
-			return TestedEntry.granted(this.impatient.backend(), attempt[0]);
-		}, Objects::nonNull);
-		this.proxy.onlyRequestsWith(attempt[0].owner()).swallowReplies(1);
+		LockAttempt attempt = attempt(mode);
+		LockEntry first = await().ignoreExceptions()
+			.until(() -> Entries.granted(this.impatient.backend(), attempt), Objects::nonNull);
+		this.proxy.onlyRequestsWith(attempt.owner()).swallowReplies(1);
 		assertThat(first.release()).failsWithin(LONG);
 		await().until(() -> !exists());
-		TestedEntry second = granted(this.patient, mode);
+		LockEntry second = granted(this.patient, mode);
 		await().ignoreExceptions().until(() -> first.release().toCompletableFuture().join() == Ownership.TAKEN);
-		assertThat(second.renew(LONG)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(second, LONG)).isEqualTo(Ownership.HELD);
 	}
 
 	@Test
@@ -199,10 +207,11 @@ class RedisFaultTests {
 			this.proxy.retarget(next.port());
 			this.server.command("REPLICAOF", "127.0.0.1", String.valueOf(next.port()));
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(this.patient.backend(), attempt(mode)))
+				.isThrownBy(() -> Entries.acquire(this.patient.backend(), attempt(mode)))
 				.withMessageContaining("READONLY")
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
-			await().ignoreExceptions().until(() -> granted(this.patient, mode), Objects::nonNull);
+			LockAttempt attempt = attempt(mode);
+			await().ignoreExceptions().until(() -> Entries.granted(this.patient.backend(), attempt), Objects::nonNull);
 			assertThat(next.command("EXISTS", NAME)).isEqualTo(1L);
 		}
 	}
@@ -210,7 +219,7 @@ class RedisFaultTests {
 	@Test
 	void addressThatMovesToANewMasterIsFollowedByRenewalsAlone() {
 		try (RedisServer next = RedisServer.start("replicaof 127.0.0.1 " + this.server.port())) {
-			Renewal renewal = new Renewal(granted(this.patient, LockMode.EFFICIENCY).entry(), LONG);
+			Renewal renewal = new Renewal(granted(this.patient, LockMode.EFFICIENCY), LONG);
 			await().until(() -> Long.valueOf(1).equals(next.command("EXISTS", NAME)));
 			next.command("REPLICAOF", "NO", "ONE");
 			this.proxy.retarget(next.port());
@@ -231,15 +240,16 @@ class RedisFaultTests {
 		this.proxy.delayReplies(late);
 		// Short, so that the allowance for clocks that run apart is less than the delay
 		Duration ttl = Duration.ofSeconds(5);
-		TestedEntry lease = TestedEntry.granted(this.patient.backend(),
-				new LockAttempt(NAME, "owner", mode, ttl, "'k'"));
-		assertThat(left(lease)).isLessThan(ttl.minus(late));
-		assertThat(lease.renew(ttl.multipliedBy(2))).isEqualTo(Ownership.HELD);
-		assertThat(left(lease)).isBetween(ttl, ttl.multipliedBy(2).minus(late));
+		try (LockTemplate template = new LockTemplate(this.patient.backend(), LongTtl.settings("app"));
+				LockLease lease = template.acquireDetached(request(mode).withTtl(ttl))) {
+			assertThat(lease.remaining()).isLessThan(ttl.minus(late));
+			lease.extend(ttl.multipliedBy(2));
+			assertThat(lease.remaining()).isBetween(ttl, ttl.multipliedBy(2).minus(late));
+		}
 	}
 
-	private static Duration left(TestedEntry lease) {
-		return Duration.ofNanos(lease.validUntil() - System.nanoTime());
+	private static LockRequest request(LockMode mode) {
+		return LockRequest.of("k").withMode(mode).withAutoRenew(false);
 	}
 
 	private FaultProxy onlyAcquisitions(LockMode mode) {
@@ -251,8 +261,8 @@ class RedisFaultTests {
 		return Long.valueOf(1).equals(this.server.command("EXISTS", NAME));
 	}
 
-	private static TestedEntry granted(RedisDriver.Process process, LockMode mode) {
-		return TestedEntry.granted(process.backend(), attempt(mode));
+	private static LockEntry granted(RedisDriver.Process process, LockMode mode) {
+		return Entries.granted(process.backend(), attempt(mode));
 	}
 
 	private static LockAttempt attempt(LockMode mode) {

@@ -17,9 +17,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
@@ -62,14 +63,14 @@ class RedisHandOverTests {
 	@ParameterizedTest
 	@EnumSource
 	void nextOwnerHasTheEntryWithAllOfItsTimeAndALargerToken(LockMode mode) {
-		TestedEntry first = granted(TestedEntry.acquire(this.backend, attempt(mode, Duration.ofSeconds(5))));
-		TestedEntry second = granted(handOver(first, attempt(mode, TTL)));
+		LockEntry first = Entries.granted(this.backend, attempt(mode, Duration.ofSeconds(5)));
+		LockEntry second = Entries.granted(handOver(first, attempt(mode, TTL)));
 		assertThat((Long) this.server.command("PTTL", NAME)).isBetween(50_000L, 60_000L);
 		if (mode == LockMode.CORRECTNESS) {
 			assertThat(second.fencingToken().isNewerThan(first.fencingToken())).isTrue();
 			assertThat(this.server.command("GET", NAME + ":fence")).isEqualTo(second.fencingToken().toString());
 		}
-		assertThat(first.renew(TTL)).isEqualTo(Ownership.TAKEN);
+		assertThat(Entries.renew(first, TTL)).isEqualTo(Ownership.TAKEN);
 		assertThat(first.release()).succeedsWithin(TTL).isEqualTo(Ownership.TAKEN);
 		assertThat(second.release()).succeedsWithin(TTL).isEqualTo(Ownership.HELD);
 	}
@@ -77,29 +78,29 @@ class RedisHandOverTests {
 	@ParameterizedTest
 	@EnumSource
 	void repeatedHandOverIsGrantedAgainWithTheSameToken(LockMode mode) {
-		TestedEntry first = granted(TestedEntry.acquire(this.backend, attempt(mode, TTL)));
+		LockEntry first = Entries.granted(this.backend, attempt(mode, TTL));
 		LockAttempt next = attempt(mode, TTL);
-		TestedEntry second = granted(handOver(first, next));
-		assertThat(granted(handOver(first, next)).fencingToken()).isEqualTo(second.fencingToken());
+		LockEntry second = Entries.granted(handOver(first, next));
+		assertThat(Entries.granted(handOver(first, next)).fencingToken()).isEqualTo(second.fencingToken());
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void entryThatEndedIsTakenAnew(LockMode mode) {
-		TestedEntry first = granted(TestedEntry.acquire(this.backend, attempt(mode, TTL)));
+		LockEntry first = Entries.granted(this.backend, attempt(mode, TTL));
 		this.server.command("DEL", NAME);
-		TestedEntry second = granted(handOver(first, attempt(mode, TTL)));
-		assertThat(second.renew(TTL)).isEqualTo(Ownership.HELD);
+		LockEntry second = Entries.granted(handOver(first, attempt(mode, TTL)));
+		assertThat(Entries.renew(second, TTL)).isEqualTo(Ownership.HELD);
 	}
 
 	@ParameterizedTest
 	@EnumSource
 	void entryOfAnotherIsNotTaken(LockMode mode) {
-		TestedEntry first = granted(TestedEntry.acquire(this.backend, attempt(mode, TTL)));
+		LockEntry first = Entries.granted(this.backend, attempt(mode, TTL));
 		this.server.command("DEL", NAME);
-		TestedEntry other = granted(TestedEntry.acquire(this.backend, attempt(mode, TTL)));
+		LockEntry other = Entries.granted(this.backend, attempt(mode, TTL));
 		assertThat(handOver(first, attempt(mode, TTL))).isInstanceOf(Acquisition.Busy.class);
-		assertThat(other.renew(TTL)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(other, TTL)).isEqualTo(Ownership.HELD);
 	}
 
 	@ParameterizedTest
@@ -109,17 +110,14 @@ class RedisHandOverTests {
 			// Opens its connection and lets the server cache the script
 			await().ignoreExceptions().until(() -> {
 				this.server.command("DEL", NAME);
-				TestedEntry first = granted(TestedEntry.acquire(this.backend, attempt(mode, TTL)));
-				Acquisition next = impatient.backend()
-					.handOver(first.entry(), attempt(mode, TTL))
-					.toCompletableFuture()
-					.join();
-				return granted(next).release().toCompletableFuture().join() == Ownership.HELD;
+				LockEntry first = Entries.granted(this.backend, attempt(mode, TTL));
+				Acquisition next = impatient.backend().handOver(first, attempt(mode, TTL)).toCompletableFuture().join();
+				return Entries.granted(next).release().toCompletableFuture().join() == Ownership.HELD;
 			});
-			TestedEntry holder = granted(TestedEntry.acquire(this.backend, attempt(mode, LongTtl.VALUE)));
+			LockEntry holder = Entries.granted(this.backend, attempt(mode, LongTtl.VALUE));
 			LockAttempt next = attempt(mode, LongTtl.VALUE);
 			this.proxy.onlyRequestsWith(next.owner()).swallowReplies(1);
-			assertThat(impatient.backend().handOver(holder.entry(), next)).failsWithin(TTL)
+			assertThat(impatient.backend().handOver(holder, next)).failsWithin(TTL)
 				.withThrowableOfType(ExecutionException.class)
 				.withCauseInstanceOf(LockUnavailableException.class);
 			await().until(() -> {
@@ -162,12 +160,8 @@ class RedisHandOverTests {
 		return new LockAttempt(NAME, UUID.randomUUID().toString(), mode, ttl, "'k'");
 	}
 
-	private Acquisition handOver(TestedEntry from, LockAttempt attempt) {
-		return this.backend.handOver(from.entry(), attempt).toCompletableFuture().join();
-	}
-
-	private static TestedEntry granted(Acquisition acquisition) {
-		return TestedEntry.of(acquisition);
+	private Acquisition handOver(LockEntry from, LockAttempt attempt) {
+		return this.backend.handOver(from, attempt).toCompletableFuture().join();
 	}
 
 }

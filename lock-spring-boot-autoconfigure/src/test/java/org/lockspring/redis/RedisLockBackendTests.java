@@ -14,8 +14,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -61,7 +62,7 @@ class RedisLockBackendTests {
 	@Test
 	void efficiencySetsOneEntryWithTtlAndNothingElse() {
 		LockAttempt attempt = attempt(LockMode.EFFICIENCY, Duration.ofSeconds(70));
-		TestedEntry lease = granted(attempt);
+		LockEntry lease = granted(attempt);
 		assertThat(lease.fencingToken()).isNull();
 		assertThat(server.command("GET", NAME)).isEqualTo(attempt.owner());
 		assertThat((Long) server.command("PTTL", NAME)).isBetween(60_000L, 70_000L);
@@ -126,7 +127,7 @@ class RedisLockBackendTests {
 	@EnumSource(LockMode.class)
 	void busyTellsWhenTheHoldersEntryEnds(LockMode mode) {
 		granted(attempt(LockMode.CORRECTNESS, Duration.ofSeconds(90)));
-		Acquisition second = TestedEntry.acquire(this.backend, attempt(mode, Duration.ofSeconds(1)));
+		Acquisition second = Entries.acquire(this.backend, attempt(mode, Duration.ofSeconds(1)));
 		assertThat(((Acquisition.Busy) second).retryAfter()).isBetween(Duration.ofSeconds(80), Duration.ofSeconds(90));
 	}
 
@@ -134,7 +135,7 @@ class RedisLockBackendTests {
 	@EnumSource(LockMode.class)
 	void busyWithoutEndIsTold(LockMode mode) {
 		server.command("SET", NAME, "put here by hand");
-		Acquisition second = TestedEntry.acquire(this.backend, attempt(mode, Duration.ofSeconds(1)));
+		Acquisition second = Entries.acquire(this.backend, attempt(mode, Duration.ofSeconds(1)));
 		assertThat(((Acquisition.Busy) second).retryAfter()).isNull();
 		assertThat(server.command("PTTL", NAME)).isEqualTo(-1L);
 	}
@@ -143,9 +144,9 @@ class RedisLockBackendTests {
 	@EnumSource(LockMode.class)
 	void scriptCacheMayBeLostAtAnyTime(LockMode mode) {
 		server.command("SCRIPT", "FLUSH");
-		TestedEntry lease = granted(attempt(mode, Duration.ofSeconds(5)));
+		LockEntry lease = granted(attempt(mode, Duration.ofSeconds(5)));
 		server.command("SCRIPT", "FLUSH");
-		assertThat(lease.renew(Duration.ofSeconds(9))).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, Duration.ofSeconds(9))).isEqualTo(Ownership.HELD);
 		server.command("SCRIPT", "FLUSH");
 		assertThat(lease.release()).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(Ownership.HELD);
 	}
@@ -153,7 +154,7 @@ class RedisLockBackendTests {
 	@Test
 	void ownerIsNotRecognisedByAPrefixOfItsName() {
 		granted(new LockAttempt(NAME, "owner-10", LockMode.CORRECTNESS, Duration.ofSeconds(5), "'order:1'"));
-		Acquisition other = TestedEntry.acquire(this.backend,
+		Acquisition other = Entries.acquire(this.backend,
 				new LockAttempt(NAME, "owner-1", LockMode.CORRECTNESS, Duration.ofSeconds(5), "'order:1'"));
 		assertThat(other).isInstanceOf(Acquisition.Busy.class);
 	}
@@ -165,13 +166,13 @@ class RedisLockBackendTests {
 	}
 
 	private long release(LockMode mode) {
-		TestedEntry lease = granted(attempt(mode, Duration.ofSeconds(5)));
+		LockEntry lease = granted(attempt(mode, Duration.ofSeconds(5)));
 		assertThat(lease.release()).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(Ownership.HELD);
 		return (lease.fencingToken() != null) ? lease.fencingToken().value() : 0;
 	}
 
-	private TestedEntry granted(LockAttempt attempt) {
-		return TestedEntry.granted(this.backend, attempt);
+	private LockEntry granted(LockAttempt attempt) {
+		return Entries.granted(this.backend, attempt);
 	}
 
 	private static LockAttempt attempt(LockMode mode, Duration ttl) {

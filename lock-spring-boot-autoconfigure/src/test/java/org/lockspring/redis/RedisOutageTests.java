@@ -1,23 +1,28 @@
 package org.lockspring.redis;
 
 import java.time.Duration;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -28,11 +33,14 @@ import static org.awaitility.Awaitility.await;
  * removed when Redis is back, long before their ttl is over.
  */
 @UsesServer("redis")
+@ExtendWith(OutputCaptureExtension.class)
 class RedisOutageTests {
 
 	private static final String NAME = "app:{k}";
 
 	private static final Duration TIMEOUT = Duration.ofMillis(500);
+
+	private static final Duration TTL = Duration.ofMinutes(5);
 
 	/** Much shorter than the ttl. */
 	private static final Duration LONG = Duration.ofSeconds(50);
@@ -45,9 +53,12 @@ class RedisOutageTests {
 
 	private RedisDriver.Process process;
 
+	private LockTemplate template;
+
 	@AfterEach
 	void close() {
 		this.proxy.heal();
+		this.template.close();
 		this.process.close();
 		this.proxy.close();
 		this.server.close();
@@ -60,11 +71,11 @@ class RedisOutageTests {
 		connect(driver);
 		await().until(() -> {
 			this.proxy.heal();
-			LockAttempt attempt = attempt(mode);
 			int before = this.proxy.swallowed();
-			this.proxy.onlyRequestsWith(attempt.owner()).swallowReplies(1);
-			CompletableFuture<Acquisition> acquisition = CompletableFuture
-				.supplyAsync(() -> TestedEntry.acquire(this.process.backend(), attempt), THREADS);
+			// Only an acquisition contains the ttl
+			this.proxy.onlyRequestsWith("\r\n" + TTL.toMillis() + "\r\n").swallowReplies(1);
+			CompletableFuture<LockLease> acquisition = CompletableFuture
+				.supplyAsync(() -> this.template.acquireDetached(request(mode)), THREADS);
 			await().until(() -> this.proxy.swallowed() > before || acquisition.isDone());
 			this.proxy.blackhole();
 			assertThat(acquisition).failsWithin(LONG);
@@ -77,12 +88,12 @@ class RedisOutageTests {
 	@ParameterizedTest
 	@Tag("slow")
 	@CsvSource({ "LETTUCE, EFFICIENCY", "LETTUCE, CORRECTNESS", "JEDIS, EFFICIENCY", "JEDIS, CORRECTNESS" })
-	void entryWhoseReleaseGotLostIsReleased(RedisDriver driver, LockMode mode) {
+	void entryWhoseReleaseGotLostIsReleased(RedisDriver driver, LockMode mode, CapturedOutput output) {
 		connect(driver);
-		TestedEntry lease = await().ignoreExceptions()
-			.until(() -> TestedEntry.granted(this.process.backend(), attempt(mode)), Objects::nonNull);
+		LockLease lease = this.template.acquireDetached(request(mode).withWaitTime(LONG));
 		this.proxy.blackhole();
-		assertThat(lease.release()).failsWithin(LONG);
+		lease.close();
+		await().untilAsserted(() -> assertThat(output).contains("could not be released"));
 		assertEntryIsRemovedAfterTheOutage();
 	}
 
@@ -91,7 +102,7 @@ class RedisOutageTests {
 		// Lasts longer than the first try to release
 		for (int i = 0; i < 2; i++) {
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(this.process.backend(), new LockAttempt("app:{other}",
+				.isThrownBy(() -> Entries.acquire(this.process.backend(), new LockAttempt("app:{other}",
 						UUID.randomUUID().toString(), LockMode.EFFICIENCY, TIMEOUT, "'other'")));
 		}
 		this.proxy.cutAll();
@@ -101,16 +112,18 @@ class RedisOutageTests {
 
 	private void connect(RedisDriver driver) {
 		this.process = driver.process(this.proxy.port(), TIMEOUT);
-		await().ignoreExceptions().until(() -> {
-			for (LockMode mode : LockMode.values()) {
-				TestedEntry.granted(this.process.backend(), attempt(mode)).release().toCompletableFuture().join();
-			}
-			return true;
-		});
+		this.template = new LockTemplate(this.process.backend(), new LockSettings("app"));
+		// Not with the template, whose withdrawals would disturb the connection later
+		for (LockMode mode : LockMode.values()) {
+			LockAttempt attempt = new LockAttempt("app:{warm-" + mode + "}", "owner", mode, TTL, "'warm'");
+			await().ignoreExceptions()
+				.untilAsserted(
+						() -> Entries.granted(this.process.backend(), attempt).release().toCompletableFuture().join());
+		}
 	}
 
-	private static LockAttempt attempt(LockMode mode) {
-		return new LockAttempt(NAME, UUID.randomUUID().toString(), mode, Duration.ofMinutes(5), "'k'");
+	private static LockRequest request(LockMode mode) {
+		return LockRequest.of("k").withMode(mode).withTtl(TTL).withAutoRenew(false);
 	}
 
 }

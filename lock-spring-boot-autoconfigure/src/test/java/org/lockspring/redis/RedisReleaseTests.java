@@ -11,12 +11,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
@@ -92,7 +96,7 @@ class RedisReleaseTests {
 	/** Release a lock on another thread, while the request is held up on its way. */
 	private CompletableFuture<CompletionStage<Ownership>> releaseWithoutAnAnswer(RedisLockBackend over) {
 		released(over, LockMode.EFFICIENCY);
-		TestedEntry lease = granted(over, LockMode.EFFICIENCY, "app:{slow}");
+		LockEntry lease = granted(over, LockMode.EFFICIENCY, "app:{slow}");
 		this.proxy.holdRequests();
 		CompletableFuture<CompletionStage<Ownership>> release = CompletableFuture.supplyAsync(lease::release,
 				(task) -> new Thread(task).start());
@@ -111,7 +115,7 @@ class RedisReleaseTests {
 	@EnumSource
 	void nextRequestOfTheSameClientComesBehindAReleaseThatTheServerHadForgotten(LockMode mode) {
 		for (int i = 0; i < 50; i++) {
-			TestedEntry lease = granted(this.backend, mode, "app:{k}");
+			LockEntry lease = granted(this.backend, mode, "app:{k}");
 			this.server.command("SCRIPT", "FLUSH");
 			lease.release();
 		}
@@ -120,8 +124,9 @@ class RedisReleaseTests {
 	@Test
 	void releaseThatIsNotAnsweredIsReported() {
 		try (RedisDriver.Process impatient = RedisDriver.LETTUCE.process(this.proxy.port(), Duration.ofSeconds(1))) {
-			TestedEntry lease = await().ignoreExceptions()
-				.until(() -> granted(impatient.backend(), LockMode.EFFICIENCY, "app:{k}"), Objects::nonNull);
+			LockAttempt attempt = attempt(LockMode.EFFICIENCY, "app:{k}");
+			LockEntry lease = await().ignoreExceptions()
+				.until(() -> Entries.granted(impatient.backend(), attempt), Objects::nonNull);
 			this.proxy.holdRequests();
 			assertThat(lease.release()).failsWithin(TIMEOUT)
 				.withThrowableThat()
@@ -134,11 +139,15 @@ class RedisReleaseTests {
 
 	@Test
 	void releaseWithoutAConnectionFailsTheStageAndIsRepeated() {
-		TestedEntry lease = granted(this.backend, LockMode.EFFICIENCY, "app:{k}");
-		this.connections.stop();
-		assertThat(lease.release()).isCompletedExceptionally();
-		this.connections.start();
-		await().until(() -> acquire(this.backend, LockMode.EFFICIENCY, "app:{k}") instanceof Acquisition.Granted);
+		try (LockTemplate template = new LockTemplate(this.backend, LongTtl.settings("app"))) {
+			LockEntry entry = granted(this.backend, LockMode.EFFICIENCY, "app:{other}");
+			LockLease lease = template.acquireDetached(LockRequest.of("k").withAutoRenew(false));
+			this.connections.stop();
+			assertThat(entry.release()).isCompletedExceptionally();
+			lease.close();
+			this.connections.start();
+			await().until(() -> acquire(this.backend, LockMode.EFFICIENCY, "app:{k}") instanceof Acquisition.Granted);
+		}
 	}
 
 	private RedisLockBackend backend(RedisConnectionFactory factory) {
@@ -149,13 +158,16 @@ class RedisReleaseTests {
 		granted(over, mode, "app:{warm}").release().toCompletableFuture().join();
 	}
 
-	private static TestedEntry granted(RedisLockBackend over, LockMode mode, String name) {
-		return TestedEntry.of(acquire(over, mode, name));
+	private static LockEntry granted(RedisLockBackend over, LockMode mode, String name) {
+		return Entries.granted(acquire(over, mode, name));
 	}
 
 	private static Acquisition acquire(RedisLockBackend over, LockMode mode, String name) {
-		return TestedEntry.acquire(over,
-				new LockAttempt(name, UUID.randomUUID().toString(), mode, LongTtl.VALUE, "'k' of Job#run"));
+		return Entries.acquire(over, attempt(mode, name));
+	}
+
+	private static LockAttempt attempt(LockMode mode, String name) {
+		return new LockAttempt(name, UUID.randomUUID().toString(), mode, LongTtl.VALUE, "'k' of Job#run");
 	}
 
 }

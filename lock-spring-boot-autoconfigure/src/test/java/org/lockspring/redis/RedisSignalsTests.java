@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend.Subscription;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
@@ -91,13 +92,13 @@ class RedisSignalsTests {
 	void onlyARemovedEntryIsTold() {
 		this.process = RedisDriver.LETTUCE.process(this.proxy.port());
 		AtomicInteger signals = new AtomicInteger();
-		TestedEntry lease = acquire("app:{k}", LockMode.CORRECTNESS);
+		LockEntry lease = acquire("app:{k}", LockMode.CORRECTNESS);
 		listen("app:{k}", signals::incrementAndGet);
 		this.server.command("SET", "app:{k}", "another's");
 		lease.release();
 		this.server.command("DEL", "app:{k}");
 		lease.release();
-		lease.renew(TIMEOUT);
+		Entries.renew(lease, TIMEOUT);
 		release("app:{k}", LockMode.CORRECTNESS);
 		await().until(() -> signals.get() == 1);
 		assertThat(this.server.info("cmdstat_publish")).startsWith("calls=1,");
@@ -275,8 +276,8 @@ class RedisSignalsTests {
 		return this.process.backend().onRelease(name, listener);
 	}
 
-	private TestedEntry acquire(String name, LockMode mode) {
-		return TestedEntry.granted(this.process.backend(),
+	private LockEntry acquire(String name, LockMode mode) {
+		return Entries.granted(this.process.backend(),
 				new LockAttempt(name, UUID.randomUUID().toString(), mode, LongTtl.VALUE, name));
 	}
 

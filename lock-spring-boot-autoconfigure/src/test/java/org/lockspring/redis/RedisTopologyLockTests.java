@@ -20,7 +20,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisSentinel;
@@ -109,7 +109,7 @@ class RedisTopologyLockTests {
 					signals.set(0);
 					LockAttempt attempt = new LockAttempt(name, "owner", LockMode.values()[i % 2],
 							Duration.ofSeconds(5), name);
-					TestedEntry.granted(backend, attempt).release();
+					Entries.granted(backend, attempt).release();
 					await().until(() -> signals.get() > 0);
 				}
 			});
@@ -154,7 +154,7 @@ class RedisTopologyLockTests {
 			String nodes = String.join(",", cluster.nodes().stream().map(RedisServer::toString).toList());
 			withBackend(client, List.of("spring.data.redis.cluster.nodes=" + nodes), (backend) -> {
 				List<String> names = IntStream.range(0, 50).mapToObj((i) -> "app:{k" + i + "}").toList();
-				names.forEach((name) -> TestedEntry.granted(backend,
+				names.forEach((name) -> Entries.granted(backend,
 						new LockAttempt(name, "owner", LockMode.CORRECTNESS, Duration.ofMinutes(1), name)));
 				assertThat(backend.findAll("app:{", 100)).extracting(StoredLock::name)
 					.containsExactlyInAnyOrderElementsOf(names);

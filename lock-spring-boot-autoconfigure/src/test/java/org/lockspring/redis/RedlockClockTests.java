@@ -6,11 +6,15 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.SteppedClock;
 import org.lockspring.testing.UsesServer;
@@ -50,25 +54,27 @@ class RedlockClockTests {
 
 	@Test
 	void minorityThatJumpsForwardFreesNothing() {
-		TestedEntry lease = acquire(Duration.ofSeconds(30));
+		LockEntry lease = acquire(Duration.ofSeconds(30));
 		awaitEntries(3);
 		this.servers.clock(0).step(Duration.ofHours(1));
 		awaitEntries(2);
-		assertThat(TestedEntry.acquire(this.backend, attempt(Duration.ofSeconds(30))))
-			.isInstanceOf(Acquisition.Busy.class);
-		assertThat(lease.renew(Duration.ofSeconds(30))).isEqualTo(LockEntry.Ownership.HELD);
+		assertThat(Entries.acquire(this.backend, attempt(Duration.ofSeconds(30)))).isInstanceOf(Acquisition.Busy.class);
+		assertThat(Entries.renew(lease, Duration.ofSeconds(30))).isEqualTo(LockEntry.Ownership.HELD);
 	}
 
 	@Test
 	void majorityThatJumpsForwardFreesTheLockYetTokensRise() {
-		TestedEntry first = acquire(Duration.ofSeconds(30));
-		awaitEntries(3);
-		this.servers.clock(0).step(Duration.ofHours(1));
-		this.servers.clock(1).step(Duration.ofHours(1));
-		awaitEntries(1);
-		TestedEntry second = acquire(Duration.ofSeconds(30));
-		assertThat(first.validUntil()).as("two believe to hold it").isGreaterThan(System.nanoTime());
-		assertThat(second.fencingToken().isNewerThan(first.fencingToken())).isTrue();
+		LockRequest request = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withAutoRenew(false);
+		try (LockTemplate template = new LockTemplate(this.backend, new LockSettings("app"));
+				LockLease first = template.acquireDetached(request.withTtl(Duration.ofSeconds(30)))) {
+			awaitEntries(3);
+			this.servers.clock(0).step(Duration.ofHours(1));
+			this.servers.clock(1).step(Duration.ofHours(1));
+			awaitEntries(1);
+			LockEntry second = acquire(Duration.ofSeconds(30));
+			assertThat(first.isValid()).as("two believe to hold it").isTrue();
+			assertThat(second.fencingToken().isNewerThan(first.fencingToken())).isTrue();
+		}
 	}
 
 	@Test
@@ -89,12 +95,12 @@ class RedlockClockTests {
 
 	@Test
 	void tokensRiseWhenAServerComesBackEmptyWithAClockThatIsBehind() {
-		TestedEntry first = acquire(Duration.ofSeconds(1));
+		LockEntry first = acquire(Duration.ofSeconds(1));
 		this.servers.clock(0).step(Duration.ofSeconds(-20));
 		this.servers.server(0).restart();
 		// Quarantined, and then let go before the time by its clock
 		await().ignoreExceptions().until(() -> {
-			TestedEntry.acquire(this.backend, attempt(Duration.ofSeconds(1)));
+			Entries.acquire(this.backend, attempt(Duration.ofSeconds(1)));
 			return this.servers.server(0).command("EXISTS", "test:redlock").equals(1L);
 		});
 		this.servers.clock(0).step(Duration.ofSeconds(15));
@@ -117,8 +123,8 @@ class RedlockClockTests {
 			.hasSize(entries));
 	}
 
-	private TestedEntry acquire(Duration ttl) {
-		return TestedEntry.granted(this.backend, attempt(ttl));
+	private LockEntry acquire(Duration ttl) {
+		return Entries.granted(this.backend, attempt(ttl));
 	}
 
 	private static LockAttempt attempt(Duration ttl) {

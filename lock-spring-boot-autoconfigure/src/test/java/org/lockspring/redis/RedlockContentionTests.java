@@ -15,7 +15,7 @@ import org.lockspring.LockMode;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.UsesServer;
 
@@ -48,7 +48,7 @@ class RedlockContentionTests {
 							LockMode.CORRECTNESS, Duration.ofMinutes(1), "'k'");
 					tries.add(() -> {
 						start.await();
-						return TestedEntry.acquire(client, attempt);
+						return Entries.acquire(client, attempt);
 					});
 				}
 				List<LockEntry> held = new ArrayList<>();

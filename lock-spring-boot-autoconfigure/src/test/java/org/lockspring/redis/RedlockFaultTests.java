@@ -16,9 +16,10 @@ import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.CheckedThread;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -59,7 +60,7 @@ class RedlockFaultTests {
 		RedlockSettings settings = Redlocks.settings(this.servers.proxyUris(), true);
 		this.backend = new RedlockBackend(Redlocks.withNodeTimeout(settings, nodeTimeout), null);
 		await().ignoreExceptions().untilAsserted(() -> {
-			TestedEntry lease = acquire(LockMode.CORRECTNESS);
+			LockEntry lease = acquire(LockMode.CORRECTNESS);
 			// A quorum is enough for the lock, but the tests need a connection to each
 			// server
 			await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).hasSize(3));
@@ -82,9 +83,9 @@ class RedlockFaultTests {
 		connect(Duration.ofHours(1));
 		this.servers.server(0).pause();
 		CheckedThread holder = new CheckedThread(() -> {
-			TestedEntry lease = acquire(mode);
-			assertThat(lease.renew(TTL)).isEqualTo(Ownership.HELD);
-			assertThat(lease.release().join()).isEqualTo(Ownership.HELD);
+			LockEntry lease = acquire(mode);
+			assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.HELD);
+			assertThat(lease.release().toCompletableFuture().join()).isEqualTo(Ownership.HELD);
 		});
 		holder.start();
 		holder.assertSucceeds();
@@ -109,7 +110,7 @@ class RedlockFaultTests {
 		this.servers.server(1).pause();
 		try {
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
+				.isThrownBy(() -> Entries.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue())
 				.withMessageContaining("1 of 3 Redlock servers agreed and 2 are needed")
 				.withMessageContaining(address(0))
@@ -134,37 +135,37 @@ class RedlockFaultTests {
 	void foreignEntriesOnAQuorumAreBusyUntilTheyEnd() {
 		this.servers.server(0).command("SET", NAME, "foreign:1", "PX", "60000");
 		this.servers.server(1).command("SET", NAME, "foreign:1", "PX", "20000");
-		Acquisition.Busy busy = (Acquisition.Busy) TestedEntry.acquire(this.backend, attempt(LockMode.EFFICIENCY));
+		Acquisition.Busy busy = (Acquisition.Busy) Entries.acquire(this.backend, attempt(LockMode.EFFICIENCY));
 		assertThat(busy.retryAfter()).isBetween(Duration.ofSeconds(10), Duration.ofSeconds(60));
 		await().untilAsserted(() -> assertThat(this.servers.server(2).command("GET", NAME)).isNull());
 	}
 
 	@Test
 	void serverThatRestartsEmptyGrantsNothing() {
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).hasSize(3));
 		this.servers.server(0).restart();
 		this.servers.server(1).restart();
 		await().ignoreExceptions()
 			.untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
+				.isThrownBy(() -> Entries.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
 				.withMessageContaining(address(0) + ": QUARANTINE ends in")
 				.withMessageContaining(address(1) + ": QUARANTINE ends in"));
 		assertThat(this.servers.keys("app:*")).as("the entry of the holder").hasSize(1);
-		assertThat(lease.renew(TTL)).isEqualTo(Ownership.EXPIRED);
+		assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.EXPIRED);
 	}
 
 	@Test
 	void lostReplyOfOneServerLeavesNothing() {
 		this.servers.proxy(0).onlyRequestsWith(RedlockScript.ACQUIRE.getSha1()).swallowReplies(1);
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		assertThat(lease.release()).succeedsWithin(TTL).isEqualTo(Ownership.HELD);
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).isEmpty());
 	}
 
 	@Test
 	void releaseThatAServerDidNotGetIsMadeUpForWhenItIsBack() {
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).hasSize(3));
 		this.servers.proxy(0).blackhole();
 		assertThat(lease.release()).succeedsWithin(TTL).isEqualTo(Ownership.HELD);
@@ -172,7 +173,7 @@ class RedlockFaultTests {
 		acquire(LockMode.CORRECTNESS).release();
 		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> {
 			this.servers.proxy(1).blackhole();
-			TestedEntry.acquire(this.backend, attempt(LockMode.EFFICIENCY));
+			Entries.acquire(this.backend, attempt(LockMode.EFFICIENCY));
 		});
 		for (int i = 0; i < 2; i++) {
 			this.servers.proxy(i).cutAll();
@@ -187,7 +188,7 @@ class RedlockFaultTests {
 		assertThat(acquire(LockMode.CORRECTNESS).release()).succeedsWithin(TTL).isEqualTo(Ownership.HELD);
 		this.servers.server(1).command("CONFIG", "SET", "maxmemory", "1");
 		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
+			.isThrownBy(() -> Entries.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
 			.withMessageContaining("OOM");
 	}
 
@@ -199,7 +200,7 @@ class RedlockFaultTests {
 				.delayReplies(NODE_TIMEOUT.multipliedBy(2));
 		}
 		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
+			.isThrownBy(() -> Entries.acquire(this.backend, attempt(LockMode.CORRECTNESS)))
 			.withMessageContaining("0 of 3");
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).isEmpty());
 	}
@@ -209,7 +210,7 @@ class RedlockFaultTests {
 		this.servers.proxy(0).holdRequests();
 		this.servers.proxy(1).holdRequests();
 		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.backend, attempt(LockMode.CORRECTNESS)));
+			.isThrownBy(() -> Entries.acquire(this.backend, attempt(LockMode.CORRECTNESS)));
 		this.servers.proxy(0).releaseRequests();
 		this.servers.proxy(1).releaseRequests();
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).isEmpty());
@@ -230,7 +231,7 @@ class RedlockFaultTests {
 		this.servers.proxy(0).blackhole();
 		// Its connection is given up meanwhile
 		await().ignoreExceptions().during(NODE_TIMEOUT.multipliedBy(2)).until(() -> {
-			TestedEntry.acquire(this.backend, attempt(LockMode.EFFICIENCY));
+			Entries.acquire(this.backend, attempt(LockMode.EFFICIENCY));
 			return true;
 		});
 		this.servers.proxy(0).heal();
@@ -245,44 +246,44 @@ class RedlockFaultTests {
 
 	@Test
 	void leaseIsLostWhenAQuorumForgets() {
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).hasSize(3));
 		this.servers.server(0).command("DEL", NAME);
 		this.servers.server(1).command("DEL", NAME);
-		assertThat(lease.renew(TTL)).isEqualTo(Ownership.EXPIRED);
+		assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.EXPIRED);
 		assertThat(lease.release()).succeedsWithin(TTL).isEqualTo(Ownership.EXPIRED);
 	}
 
 	@Test
 	void leaseIsLostWhenAnotherHasAQuorum() {
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).hasSize(3));
 		this.servers.server(0).command("SET", NAME, "other:5");
 		this.servers.server(1).command("SET", NAME, "other:5");
-		assertThat(lease.renew(TTL)).isEqualTo(Ownership.TAKEN);
+		assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.TAKEN);
 		assertThat(lease.release()).succeedsWithin(TTL).isEqualTo(Ownership.TAKEN);
 		assertThat(this.servers.server(1).command("GET", NAME)).isEqualTo("other:5");
 	}
 
 	@Test
 	void renewalThatNobodyAnswersIsUnavailableNotLost() {
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		for (int i = 0; i < 3; i++) {
 			this.servers.proxy(i).blackhole();
 		}
-		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> lease.renew(TTL))
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> Entries.renew(lease, TTL))
 			.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
 		for (int i = 0; i < 3; i++) {
 			this.servers.proxy(i).heal();
 		}
-		await().ignoreExceptions().untilAsserted(() -> assertThat(lease.renew(TTL)).isEqualTo(Ownership.HELD));
+		await().ignoreExceptions().untilAsserted(() -> assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.HELD));
 	}
 
 	@Test
 	void scriptsAreLoadedAgain() {
-		TestedEntry lease = acquire(LockMode.CORRECTNESS);
+		LockEntry lease = acquire(LockMode.CORRECTNESS);
 		this.servers.servers().forEach((server) -> server.command("SCRIPT", "FLUSH"));
-		assertThat(lease.renew(TTL)).isEqualTo(Ownership.HELD);
+		assertThat(Entries.renew(lease, TTL)).isEqualTo(Ownership.HELD);
 		assertThat(lease.release()).succeedsWithin(TTL).isEqualTo(Ownership.HELD);
 		acquire(LockMode.CORRECTNESS);
 	}
@@ -305,7 +306,7 @@ class RedlockFaultTests {
 		long first = granted(attempt).fencingToken().value();
 		this.servers.proxy(2).heal();
 		this.servers.proxy(0).blackhole();
-		TestedEntry again = await().ignoreExceptions().until(() -> granted(attempt), Objects::nonNull);
+		LockEntry again = await().ignoreExceptions().until(() -> granted(attempt), Objects::nonNull);
 		assertThat(again.fencingToken().value()).isNotEqualTo(first);
 		await().ignoreExceptions().untilAsserted(() -> assertThat(again.release()).succeedsWithin(TTL));
 		assertThat(tokenOfAnAcquisition()).isGreaterThan(first).isGreaterThan(again.fencingToken().value());
@@ -317,7 +318,7 @@ class RedlockFaultTests {
 		this.servers.proxy(2).blackhole();
 		this.servers.proxy(1).onlyRequestsWith(RedlockScript.RAISE.getSha1()).holdRequests();
 		CompletableFuture<Acquisition> acquisition = CompletableFuture
-			.supplyAsync(() -> TestedEntry.acquire(this.backend, attempt(LockMode.CORRECTNESS)));
+			.supplyAsync(() -> Entries.acquire(this.backend, attempt(LockMode.CORRECTNESS)));
 		await().until(() -> this.servers.proxy(1).held() > 0);
 		this.servers.server(1).command("SET", NAME, "other:1");
 		this.servers.proxy(1).releaseRequests();
@@ -328,7 +329,7 @@ class RedlockFaultTests {
 
 	private long tokenOfAnAcquisition() {
 		return await().ignoreExceptions().until(() -> {
-			TestedEntry lease = acquire(LockMode.CORRECTNESS);
+			LockEntry lease = acquire(LockMode.CORRECTNESS);
 			assertThat(lease.release()).succeedsWithin(TTL);
 			return lease.fencingToken().value();
 		}, (token) -> token > 0);
@@ -338,12 +339,12 @@ class RedlockFaultTests {
 		return this.servers.proxyUris().get(index).substring("redis://".length());
 	}
 
-	private TestedEntry acquire(LockMode mode) {
+	private LockEntry acquire(LockMode mode) {
 		return granted(attempt(mode));
 	}
 
-	private TestedEntry granted(LockAttempt attempt) {
-		return TestedEntry.granted(this.backend, attempt);
+	private LockEntry granted(LockAttempt attempt) {
+		return Entries.granted(this.backend, attempt);
 	}
 
 	private static LockAttempt attempt(LockMode mode) {

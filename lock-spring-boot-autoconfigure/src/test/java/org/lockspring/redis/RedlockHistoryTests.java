@@ -14,11 +14,17 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.redis.RedlockHistory.Acquired;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.SteppedClock;
 import org.lockspring.testing.UsesServer;
@@ -51,6 +57,11 @@ class RedlockHistoryTests {
 	private static final int LEAST_FAULTS = 5;
 
 	private static final int LEAST_ACQUISITIONS = 20;
+
+	private static final LockRequest REQUEST = LockRequest.of("k")
+		.withMode(LockMode.CORRECTNESS)
+		.withTtl(TTL)
+		.withAutoRenew(false);
 
 	private final long seed = Long.getLong("redlock.history.seed", System.nanoTime());
 
@@ -118,45 +129,61 @@ class RedlockHistoryTests {
 		this.history.assertTokensUnique();
 		this.history.assertTokensRise();
 		await().untilAsserted(() -> assertThat(this.servers.keys("app:*")).isEmpty());
-		await().ignoreExceptions().until(() -> TestedEntry.ifFree(this.backends.get(0), attempt()).isPresent());
+		await().ignoreExceptions().until(() -> Entries.ifFree(this.backends.get(0), attempt()).isPresent());
 	}
 
 	private void work(int client, Random random) {
-		RedlockBackend backend = this.backends.get(client);
+		while (!this.stopped) {
+			try (LockTemplate template = new LockTemplate(this.backends.get(client), new LockSettings("app"))) {
+				workUntilCrash(client, template, random);
+			}
+		}
+	}
+
+	/** A crash leaves the last lease open, so that its entries have to expire. */
+	private void workUntilCrash(int client, LockTemplate template, Random random) {
 		while (!this.stopped) {
 			long begun = System.nanoTime();
 			try {
-				TestedEntry.ifFree(backend, attempt()).ifPresent((lease) -> hold(client, lease, begun, random));
+				LockLease lease = template.acquireDetached(REQUEST);
+				hold(client, lease, begun, random);
+				if (random.nextInt(50) == 0) {
+					return;
+				}
+				lease.close();
 			}
-			catch (LockUnavailableException ex) {
-				// Less than a quorum takes part now
+			catch (LockNotAcquiredException | LockUnavailableException ex) {
+				// It is busy, or less than a quorum takes part now
 			}
 			pause(random, 5);
 		}
 	}
 
-	private void hold(int client, TestedEntry lease, long begun, Random random) {
+	private void hold(int client, LockLease lease, long begun, Random random) {
 		long decided = System.nanoTime();
-		if (decided - lease.validUntil() < 0) {
+		long validUntil = decided + lease.remaining().toNanos();
+		if (validUntil != decided) {
 			pause(random, 10);
 			if (random.nextInt(10) == 0) {
-				renew(lease);
+				validUntil = renew(lease, validUntil);
 			}
 			long ended = System.nanoTime();
 			this.history.add(new Acquired(client, lease.fencingToken().value(), begun, decided,
-					(ended - lease.validUntil() < 0) ? ended : lease.validUntil()));
-		}
-		if (random.nextInt(50) > 0) {
-			lease.release();
+					(ended - validUntil < 0) ? ended : validUntil));
 		}
 	}
 
-	private static void renew(TestedEntry lease) {
+	/** Return the new end of a lease. */
+	private static long renew(LockLease lease, long validUntil) {
 		try {
-			lease.renew(TTL);
+			lease.extend(TTL);
+			long now = System.nanoTime();
+			Duration remaining = lease.remaining();
+			return remaining.isZero() ? validUntil : now + remaining.toNanos();
 		}
-		catch (LockUnavailableException ex) {
+		catch (LockUnavailableException | LockLostException ex) {
 			// It lasts as long as it did
+			return validUntil;
 		}
 	}
 

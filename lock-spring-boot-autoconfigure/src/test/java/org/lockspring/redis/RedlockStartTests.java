@@ -20,7 +20,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FreePorts;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RedisServers;
@@ -132,7 +132,7 @@ class RedlockStartTests {
 			// The order does not matter
 			Collections.reverse(uris = new ArrayList<>(servers.uris()));
 			try (RedlockBackend second = Redlocks.bootstrapped(uris)) {
-				assertThat(TestedEntry.acquire(second, attempt())).isInstanceOf(Acquisition.Granted.class);
+				assertThat(Entries.acquire(second, attempt())).isInstanceOf(Acquisition.Granted.class);
 			}
 		}
 	}
@@ -152,7 +152,7 @@ class RedlockStartTests {
 			assertThat(output).contains("2 of 3 Redlock servers answer, 2 are needed. 127.0.0.1:" + nobody)
 				.contains("Connection refused");
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(backend, attempt()))
+				.isThrownBy(() -> Entries.acquire(backend, attempt()))
 				.withMessageContaining("QUARANTINE");
 		}
 	}
@@ -164,7 +164,7 @@ class RedlockStartTests {
 		servers.server(2).flush();
 		try (RedlockBackend backend = Redlocks.bootstrapped(servers.uris())) {
 			assertThatExceptionOfType(LockUnavailableException.class)
-				.isThrownBy(() -> TestedEntry.acquire(backend, attempt()))
+				.isThrownBy(() -> Entries.acquire(backend, attempt()))
 				.withMessageContaining("1 of 3 Redlock servers agreed and 2 are needed")
 				.withMessageContaining(servers.server(1) + ": QUARANTINE");
 		}
@@ -201,7 +201,7 @@ class RedlockStartTests {
 	void ttlLongerThanTheQuarantineIsRefused() {
 		try (RedlockBackend backend = Redlocks.bootstrapped(servers.uris())) {
 			assertThatExceptionOfType(InvalidLockDefinitionException.class)
-				.isThrownBy(() -> TestedEntry.acquire(backend,
+				.isThrownBy(() -> Entries.acquire(backend,
 						new LockAttempt("app:{k}", "owner", LockMode.CORRECTNESS, Duration.ofMinutes(11), "'k'")))
 				.withMessageContaining("lock.redlock.quarantine");
 		}

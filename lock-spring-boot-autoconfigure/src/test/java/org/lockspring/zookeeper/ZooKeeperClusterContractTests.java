@@ -10,13 +10,14 @@ import org.apache.curator.test.TestingCluster;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.testing.UsesServer;
 
 /** An ensemble of three, of which two follow. Each test asks the next one. */
 @Tag("slow")
 @UsesServer("zookeeper")
-class ZooKeeperClusterContractTests extends ZooKeeperContract {
+class ZooKeeperClusterContractTests extends LockBackendContract {
 
 	private static final TestingCluster cluster = ZooKeeperProcess.cluster();
 

@@ -29,10 +29,11 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.TokenCounter;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.ReactiveLockTemplate;
-import org.lockspring.core.TestedEntry;
 import org.lockspring.testing.CheckedThread;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -55,6 +56,9 @@ class ZooKeeperFaultTests {
 	private static final Duration SESSION = Duration.ofSeconds(6);
 
 	private static final Duration LONG = Duration.ofMinutes(1);
+
+	/** Part of every owner, so only the request that creates a node contains it. */
+	private static final String INSTANCE = LongTtl.settings("app").instance();
 
 	private TestingServer server;
 
@@ -97,8 +101,7 @@ class ZooKeeperFaultTests {
 				.ignoreExceptionsMatching(
 						(ex) -> ex instanceof LockUnavailableException unavailable && unavailable.isRetryable())
 				.untilAsserted(() -> assertThatExceptionOfType(LockUnavailableException.class)
-					.isThrownBy(() -> TestedEntry.acquire(this.process.backend,
-							ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)))
+					.isThrownBy(() -> this.process.lease(LockMode.CORRECTNESS))
 					.withMessageContaining("gone back in time")
 					.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse()));
 			// The refused entry is released in the meantime
@@ -125,12 +128,11 @@ class ZooKeeperFaultTests {
 	@ParameterizedTest
 	@EnumSource
 	void lostReplyIsUnavailableAndTheUnknownGrantIsReleased(LockMode mode) {
-		LockAttempt attempt = ZooKeeperProcess.attempt(mode, LongTtl.VALUE);
-		this.proxy.onlyRequestsWith(attempt.owner()).cutAfterRequest();
+		this.proxy.onlyRequestsWith(INSTANCE).cutAfterRequest();
 		try {
 			// The reply may have come before the cut, and then the release fails and is
 			// repeated
-			TestedEntry.of(TestedEntry.acquire(this.process.backend, attempt)).release();
+			this.process.lease(mode).close();
 		}
 		catch (LockUnavailableException ex) {
 			assertThat(ex.isRetryable()).isTrue();
@@ -143,10 +145,9 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void requestThatArrivesLateLeavesNothingBehind() throws Exception {
-		LockAttempt attempt = ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE);
-		this.proxy.onlyRequestsWith(attempt.owner()).holdRequests();
+		this.proxy.onlyRequestsWith(INSTANCE).holdRequests();
 		assertThatExceptionOfType(LockUnavailableException.class)
-			.isThrownBy(() -> TestedEntry.acquire(this.process.backend, attempt));
+			.isThrownBy(() -> this.process.lease(LockMode.CORRECTNESS));
 		this.proxy.releaseRequests();
 		this.proxy.heal();
 		LockRequest request = LockRequest.of("k").withWaitTime(LONG);
@@ -189,16 +190,16 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void killedSessionLosesTheLockAndNeverTouchesTheNextOne() throws Exception {
-		TestedEntry first = this.process.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+		LockEntry first = this.process.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		kill(this.process.client.getZookeeperClient().getZooKeeper());
 		await().until(() -> !this.direct.exists());
-		TestedEntry second = this.direct.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
+		LockEntry second = this.direct.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		assertThat(second.fencingToken().isNewerThan(first.fencingToken())).isTrue();
 		await().ignoreExceptions()
-			.untilAsserted(() -> assertThat(first.renew(LongTtl.VALUE)).isEqualTo(Ownership.TAKEN));
+			.untilAsserted(() -> assertThat(Entries.renew(first, LongTtl.VALUE)).isEqualTo(Ownership.TAKEN));
 		assertThat(first.release()).isCompletedWithValue(Ownership.TAKEN);
-		assertThat(second.renew(LongTtl.VALUE)).isEqualTo(Ownership.HELD);
-		await().until(() -> first.validUntil() - System.nanoTime() < 0);
+		assertThat(Entries.renew(second, LongTtl.VALUE)).isEqualTo(Ownership.HELD);
+		await().until(() -> first.sessionNanos() < 0);
 	}
 
 	private void kill(ZooKeeper session) throws Exception {
@@ -219,7 +220,7 @@ class ZooKeeperFaultTests {
 		this.direct.client.create()
 			.withMode(CreateMode.EPHEMERAL)
 			.forPath(ZooKeeperProcess.PATH, attempt.owner().getBytes(StandardCharsets.UTF_8));
-		assertThat(TestedEntry.acquire(this.process.backend, attempt)).isInstanceOf(Acquisition.Busy.class);
+		assertThat(Entries.acquire(this.process.backend, attempt)).isInstanceOf(Acquisition.Busy.class);
 		long before = this.direct.client.checkExists().forPath(ZooKeeperProcess.PATH).getCzxid();
 		this.direct.client.delete().forPath(ZooKeeperProcess.PATH);
 		assertThat(this.process.granted(attempt).fencingToken().value()).isGreaterThan(before);
@@ -227,7 +228,7 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void waiterSurvivesAServerThatStopsMeanwhile() throws Exception {
-		TestedEntry held = this.direct.granted(ZooKeeperProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE));
+		LockEntry held = this.direct.granted(ZooKeeperProcess.attempt(LockMode.EFFICIENCY, LongTtl.VALUE));
 		LockRequest request = LockRequest.of("k").withWaitTime(LONG);
 		CompletableFuture<Long> waiting = CompletableFuture
 			.supplyAsync(() -> this.process.template.execute(request, (lease) -> System.nanoTime()));
@@ -252,9 +253,8 @@ class ZooKeeperFaultTests {
 	void outageLongerThanTheSessionQueuesFewRequestsAndLocksAreGrantedSoonAfterIt() throws Exception {
 		try (ZooKeeperProcess shortSession = new ZooKeeperProcess("127.0.0.1:" + this.proxy.port(),
 				Duration.ofSeconds(1))) {
-			await().ignoreExceptions()
-				.until(() -> shortSession
-					.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE)) != null);
+			LockAttempt attempt = ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE);
+			await().ignoreExceptions().until(() -> shortSession.granted(attempt) != null);
 			this.process.close();
 			this.proxy.blackhole();
 			Set<ZooKeeper> handles = new HashSet<>();

@@ -6,11 +6,12 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.test.TestingServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.testing.UsesServer;
 
 @UsesServer("zookeeper")
-class ZooKeeperLockBackendContractTests extends ZooKeeperContract {
+class ZooKeeperLockBackendContractTests extends LockBackendContract {
 
 	private static TestingServer server;
 

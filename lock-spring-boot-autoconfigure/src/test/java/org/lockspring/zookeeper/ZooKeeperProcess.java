@@ -12,10 +12,13 @@ import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingCluster;
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.TestedEntry;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FreePorts;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.TestServers;
@@ -68,8 +71,13 @@ final class ZooKeeperProcess implements AutoCloseable {
 		return client;
 	}
 
-	TestedEntry granted(LockAttempt attempt) {
-		return TestedEntry.granted(this.backend, attempt);
+	LockEntry granted(LockAttempt attempt) {
+		return Entries.granted(this.backend, attempt);
+	}
+
+	/** Try once to acquire the lock with the template. */
+	LockLease lease(LockMode mode) {
+		return this.template.acquireDetached(LockRequest.of("k").withMode(mode).withAutoRenew(false));
 	}
 
 	static LockAttempt attempt(LockMode mode, Duration ttl) {
