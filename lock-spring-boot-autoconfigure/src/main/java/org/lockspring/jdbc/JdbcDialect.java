@@ -23,7 +23,7 @@ enum JdbcDialect {
 	POSTGRESQL("CAST(EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000 AS BIGINT)", """
 			WITH granted AS (
 				INSERT INTO lock_entry AS held (name, owner, token, expires_at)
-				VALUES (:name, :owner, {now} + 1, {now} + :ttl)
+				VALUES ({name}, :owner, {now} + 1, {now} + :ttl)
 				ON CONFLICT (name) DO UPDATE SET
 					owner = excluded.owner,
 					token = CASE WHEN held.owner = excluded.owner THEN held.token
@@ -41,7 +41,7 @@ enum JdbcDialect {
 	H2("CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000000 AS BIGINT)", """
 			SELECT 1, token, 0, '' FROM FINAL TABLE (
 				MERGE INTO lock_entry AS held
-				USING (VALUES (CAST(:name AS VARCHAR), CAST(:owner AS VARCHAR), CAST(:predecessor AS VARCHAR),
+				USING (VALUES (CAST({name} AS VARCHAR), CAST(:owner AS VARCHAR), CAST(:predecessor AS VARCHAR),
 					{now}, {now} + CAST(:ttl AS BIGINT))) AS asked (name, owner, predecessor, clock, expires_at)
 				ON held.name = asked.name
 				WHEN MATCHED AND (held.expires_at <= asked.clock OR held.owner IN (asked.owner, asked.predecessor))
@@ -64,7 +64,7 @@ enum JdbcDialect {
 	 */
 	MYSQL("TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))", """
 			INSERT INTO lock_entry (name, owner, token, expires_at)
-			VALUES (:name, :owner, LAST_INSERT_ID({now} + 1), {now} + :ttl)
+			VALUES ({name}, :owner, LAST_INSERT_ID({now} + 1), {now} + :ttl)
 			ON DUPLICATE KEY UPDATE
 				token = IF(owner = :owner, LAST_INSERT_ID(token),
 					IF(owner = :predecessor OR expires_at <= {now}, LAST_INSERT_ID(GREATEST(token + 1, {now} + 1)),
@@ -107,7 +107,7 @@ enum JdbcDialect {
 	/**
 	 * Return the statement that acquires a lock. Its result is a row that contains
 	 * whether the lock was granted, the token, the holder's remaining time, and the
-	 * owner.
+	 * owner. {@link RowWait#limit} completes it.
 	 */
 	String acquire() {
 		return this.acquire;

@@ -189,7 +189,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 	@Override
 	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
 		LockTable table = this.unanswered.get(attempt);
-		return CompletableFuture.completedFuture(table == null || table.abandon(attempt));
+		return (table != null) ? table.abandon(attempt) : CompletableFuture.completedFuture(true);
 	}
 
 	/**
@@ -208,14 +208,12 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 
 	@Override
 	public CompletionStage<Boolean> delete(StoredLock lock) {
-		return CompletableFuture
-			.completedFuture(table("Lock " + lock.name() + " could not be released").abandon(lock.toAttempt()));
+		return table("Lock " + lock.name() + " could not be released").abandon(lock.toAttempt());
 	}
 
 	@Override
 	public CompletionStage<?> raiseToken(String name, long token) {
-		return CompletableFuture
-			.completedFuture(table("The token of '" + name + "' could not be raised").raise(name, token));
+		return table("The token of '" + name + "' could not be raised").raise(name, token);
 	}
 
 	@Override
@@ -252,6 +250,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 	public void close() {
 		this.housekeeping.close();
 		this.tables.forEach((target, table) -> {
+			table.close();
 			if (table.dataSource() != target && table.dataSource() instanceof AutoCloseable pool) {
 				try {
 					pool.close();

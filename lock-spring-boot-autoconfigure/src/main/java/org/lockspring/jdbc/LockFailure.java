@@ -33,6 +33,12 @@ final class LockFailure {
 	// The wait for a row lock was too long; the row has changed since the snapshot
 	private static final Set<Integer> MYSQL_CONCURRENT = Set.of(MYSQL_LOCK_TIMEOUT, 1020);
 
+	// PostgreSQL; H2
+	private static final Set<String> BLOCKED = Set.of(POSTGRESQL_LOCK_TIMEOUT, "HYT00");
+
+	// The lock timeout; MariaDB's max_statement_time; MySQL's NOWAIT
+	private static final Set<Integer> MYSQL_BLOCKED = Set.of(MYSQL_LOCK_TIMEOUT, 1969, 3572);
+
 	// Two clients have inserted one row; a deadlock or a serialization failure
 	private static final Pattern CONFLICT = Pattern.compile("(23|40)...");
 
@@ -67,7 +73,17 @@ final class LockFailure {
 	 * the lock may have been acquired and must be released.
 	 */
 	static boolean isAnswered(LockUnavailableException ex) {
-		return ex.getCause() instanceof SQLException cause && ANSWERED.matcher(state(cause)).matches();
+		return isBlocked(ex)
+				|| (ex.getCause() instanceof SQLException cause && ANSWERED.matcher(state(cause)).matches());
+	}
+
+	/** Return whether a statement has reached its {@link RowWait}, and had no effect. */
+	static boolean isBlocked(RuntimeException ex) {
+		return ex.getCause() instanceof SQLException cause && isBlocked(cause);
+	}
+
+	private static boolean isBlocked(SQLException ex) {
+		return BLOCKED.contains(state(ex)) || MYSQL_BLOCKED.contains(ex.getErrorCode());
 	}
 
 	static boolean isMissingTable(@Nullable SQLException ex) {
@@ -95,8 +111,10 @@ final class LockFailure {
 			}
 		}
 		String message = what + ": " + ex.getMessage() + ". ";
+		String advice = isBlocked(ex) ? "End the transaction that has locked its row in the table lock_entry"
+				: "Check spring.datasource.* and the server";
 		return (remedy != null) ? new LockUnavailableException(message + remedy, ex, false)
-				: new LockUnavailableException(message + "Check spring.datasource.* and the server", ex, true);
+				: new LockUnavailableException(message + advice, ex, true);
 	}
 
 	private static String state(SQLException ex) {

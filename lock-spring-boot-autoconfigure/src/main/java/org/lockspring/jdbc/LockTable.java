@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -21,6 +21,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.RowMapper;
 import org.springframework.jdbc.core.namedparam.MapSqlParameterSource;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
@@ -32,18 +33,20 @@ import org.springframework.jdbc.support.GeneratedKeyHolder;
  */
 final class LockTable {
 
-	private static final String OWN_ROW = " WHERE name = :name AND owner = :owner AND token = :token "
-			+ "AND expires_at > {now}";
+	// Without the plain comparison, a database may scan the table and lock all rows
+	private static final String ROW = " WHERE name = :name AND name = {name}";
+
+	private static final String OWN_ROW = ROW + " AND owner = :owner AND token = :token AND expires_at > {now}";
 
 	private static final String RENEW = "UPDATE lock_entry SET expires_at = {now} + :ttl" + OWN_ROW;
 
 	private static final String RELEASE = "UPDATE lock_entry SET expires_at = 0" + OWN_ROW;
 
 	// An operator may release the row of an instance that has seen a wider column
-	private static final String ABANDON = "UPDATE lock_entry SET expires_at = 0 "
-			+ "WHERE name = :name AND owner IN (:owner, :text) AND expires_at > {now}";
+	private static final String ABANDON = "UPDATE lock_entry SET expires_at = 0" + ROW
+			+ " AND owner IN (:owner, :text) AND expires_at > {now}";
 
-	private static final String RAISE = "UPDATE lock_entry SET token = :token WHERE name = :name AND token < :token";
+	private static final String RAISE = "UPDATE lock_entry SET token = :token" + ROW + " AND token < :token";
 
 	private static final String FIND = "SELECT owner = :owner, token, expires_at - {now}, owner FROM lock_entry "
 			+ "WHERE name = :name";
@@ -66,13 +69,18 @@ final class LockTable {
 
 	private final OwnerColumn owners = new OwnerColumn("lock_entry");
 
+	private final BlockedRequests blocked;
+
 	/** {@code null} if the database has not answered yet. */
 	private volatile @Nullable JdbcDialect dialect;
+
+	private volatile @Nullable RowWait rowWait;
 
 	LockTable(DataSource dataSource, Duration timeout) {
 		this.database = new AutoCommitDataSource(dataSource, timeout);
 		this.jdbc = new NamedParameterJdbcTemplate(this.database);
 		this.timeout = (int) Math.ceil(timeout.toNanos() / 1e9);
+		this.blocked = new BlockedRequests(timeout);
 	}
 
 	/**
@@ -80,23 +88,27 @@ final class LockTable {
 	 * @param transferable whether the next caller uses the same database
 	 */
 	Acquisition acquire(LockAttempt attempt, String predecessor, boolean transferable) {
-		Answer answer = call("Lock " + attempt.description() + " could not be acquired", (dialect) -> {
+		Answer answer = this.blocked.await(() -> tryAcquire(attempt, predecessor));
+		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable))
+				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
+						: new Acquisition.Busy(null, null);
+	}
+
+	private Answer tryAcquire(LockAttempt attempt, String predecessor) {
+		return call("Lock " + attempt.description() + " could not be acquired", (dialect) -> {
 			MapSqlParameterSource row = row(dialect, attempt).addValue("ttl", micros(attempt.ttl()))
 				.addValue("predecessor", stored(predecessor));
 			if (dialect == JdbcDialect.MYSQL) {
 				GeneratedKeyHolder keys = new GeneratedKeyHolder();
-				this.jdbc.update(dialect.acquire(), row, keys);
+				this.jdbc.update(limitWait(dialect.acquire()), row, keys);
 				long key = keys.getKeyList().isEmpty() ? 0
 						: ((Number) keys.getKeyList().get(0).values().iterator().next()).longValue();
 				// A generated key cannot name the holder
 				return (key >= MIN_TOKEN) ? new Answer(true, key, 0, "") : find(dialect, row);
 			}
-			List<Answer> answers = this.jdbc.query(dialect.acquire(), row, ANSWER);
+			List<Answer> answers = this.jdbc.query(limitWait(dialect.acquire()), row, ANSWER);
 			return answers.isEmpty() ? find(dialect, row) : answers.get(0);
 		});
-		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable))
-				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
-						: new Acquisition.Busy(null, null);
 	}
 
 	List<StoredLock> findAll(String prefix, int limit) {
@@ -109,11 +121,11 @@ final class LockTable {
 								row.getString(2), row.getLong(3), Duration.ofNanos(row.getLong(4) * 1000))));
 	}
 
-	private Ownership update(String sql, String operation, Entry entry, Duration ttl) {
-		return call("Lock " + entry.attempt.description() + " could not be " + operation, (dialect) -> {
+	private CompletionStage<Ownership> update(String sql, String operation, Entry entry, Duration ttl) {
+		return send("Lock " + entry.attempt.description() + " could not be " + operation, (dialect) -> {
 			MapSqlParameterSource row = row(dialect, entry.attempt).addValue("token", entry.token)
 				.addValue("ttl", micros(ttl));
-			if (this.jdbc.update(dialect.withClock(sql), row) > 0) {
+			if (this.jdbc.update(limitWait(dialect.withClock(sql)), row) > 0) {
 				return Ownership.HELD;
 			}
 			Answer found = find(dialect, row);
@@ -129,15 +141,16 @@ final class LockTable {
 	 * Release a lock that an attempt may have acquired although its answer was lost.
 	 * @return whether the attempt had acquired it
 	 */
-	boolean abandon(LockAttempt attempt) {
-		return call("Lock " + attempt.description() + " could not be released", (dialect) -> this.jdbc
-			.update(dialect.withClock(ABANDON), row(dialect, attempt).addValue("text", attempt.owner())) > 0);
+	CompletionStage<Boolean> abandon(LockAttempt attempt) {
+		return send("Lock " + attempt.description() + " could not be released",
+				(dialect) -> this.jdbc.update(limitWait(dialect.withClock(ABANDON)),
+						row(dialect, attempt).addValue("text", attempt.owner())) > 0);
 	}
 
 	/** Raise the token of a lock that was acquired before. */
-	int raise(String name, long token) {
-		return call("The token of '" + name + "' could not be raised",
-				(dialect) -> this.jdbc.update(RAISE, Map.of("name", dialect.key(name), "token", token)));
+	CompletionStage<Integer> raise(String name, long token) {
+		return send("The token of '" + name + "' could not be raised",
+				(dialect) -> this.jdbc.update(limitWait(RAISE), Map.of("name", dialect.key(name), "token", token)));
 	}
 
 	/** Delete the rows of locks that were neither acquired nor held for a time. */
@@ -164,6 +177,26 @@ final class LockTable {
 		return this.database.getTargetDataSource();
 	}
 
+	void close() {
+		this.blocked.close();
+	}
+
+	/** Complete a statement that writes a row. Call it once there is a connection. */
+	private String limitWait(String sql) {
+		RowWait known = this.rowWait;
+		if (known == null) {
+			known = Objects
+				.requireNonNull(this.jdbc.getJdbcTemplate().execute((ConnectionCallback<RowWait>) RowWait::of));
+			this.rowWait = known;
+		}
+		return known.limit(sql, this.blocked.allowsWait());
+	}
+
+	/** As {@link #call}, but retries in the background while the row is locked. */
+	private <T> CompletionStage<T> send(String failure, Function<JdbcDialect, T> statements) {
+		return this.blocked.send(() -> call(failure, statements));
+	}
+
 	/**
 	 * Run statements.
 	 * @param failure the start of the message if the database does not execute them
@@ -174,13 +207,22 @@ final class LockTable {
 				this.dialect = dialect;
 				// H2 would apply the timeout to the connection, and keep it there
 				this.jdbc.getJdbcTemplate().setQueryTimeout((dialect != JdbcDialect.H2) ? this.timeout : -1);
-				return statements.apply(dialect);
+				try {
+					return statements.apply(dialect);
+				}
+				catch (DataAccessException ex) {
+					// The data source would keep the connection while it retries
+					throw LockFailure.isBlocked(ex) ? translate(ex, failure) : ex;
+				}
 			});
 		}
 		catch (DataAccessException ex) {
-			throw (ex.getCause() instanceof SQLException cause) ? LockFailure.translate(cause, failure, this.dialect)
-					: ex;
+			throw translate(ex, failure);
 		}
+	}
+
+	private RuntimeException translate(DataAccessException ex, String failure) {
+		return (ex.getCause() instanceof SQLException cause) ? LockFailure.translate(cause, failure, this.dialect) : ex;
 	}
 
 	private Answer find(JdbcDialect dialect, MapSqlParameterSource row) {
@@ -229,12 +271,12 @@ final class LockTable {
 
 		@Override
 		public CompletionStage<Ownership> renew(Duration ttl) {
-			return CompletableFuture.completedFuture(this.table.update(RENEW, "extended", this, ttl));
+			return this.table.update(RENEW, "extended", this, ttl);
 		}
 
 		@Override
 		public CompletionStage<Ownership> release() {
-			return CompletableFuture.completedFuture(this.table.update(RELEASE, "released", this, Duration.ZERO));
+			return this.table.update(RELEASE, "released", this, Duration.ZERO);
 		}
 
 	}
