@@ -22,7 +22,8 @@ public class StaleFencingTokenException extends RuntimeException {
 	 * @param reason why it was refused, a clause that completes the message
 	 */
 	public StaleFencingTokenException(String resource, FencingToken presented, FencingToken newest, String reason) {
-		super("'%s' refused fencing token %s, its newest is %s: %s".formatted(resource, presented, newest, reason));
+		super("'%s' refused fencing token %s, its newest is %s: %s%s".formatted(resource, presented, newest, reason,
+				TokenLimit.explain(presented, newest)));
 		this.resource = resource;
 		this.presented = presented;
 		this.newest = newest;

@@ -25,6 +25,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.fencing.TokenLimit;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -213,6 +214,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 
 	@Override
 	public CompletionStage<?> raiseToken(String name, long token) {
+		TokenLimit.requireRoomAbove(token);
 		return table("The token of '" + name + "' could not be raised").raise(name, token);
 	}
 

@@ -39,6 +39,8 @@ final class LockFailure {
 	// The lock timeout; MariaDB's max_statement_time; MySQL's NOWAIT
 	private static final Set<Integer> MYSQL_BLOCKED = Set.of(MYSQL_LOCK_TIMEOUT, 1969, 3572);
 
+	private static final String OUT_OF_RANGE = "22003";
+
 	// Two clients have inserted one row; a deadlock or a serialization failure
 	private static final Pattern CONFLICT = Pattern.compile("(23|40)...");
 
@@ -104,6 +106,11 @@ final class LockFailure {
 		}
 		else if (state(ex).startsWith(ACCESS)) {
 			remedy = "Grant SELECT, INSERT, UPDATE and DELETE on the table lock_entry to the database's user";
+		}
+		else if (state(ex).equals(OUT_OF_RANGE)) {
+			remedy = ("The lock's token has reached the maximum. To restart it from the database's clock, run: "
+					+ "UPDATE lock_entry SET token = 1 WHERE token = %d")
+				.formatted(Long.MAX_VALUE);
 		}
 		for (Throwable cause = ex; cause != null; cause = cause.getCause()) {
 			if (cause instanceof SQLException sql && state(sql).startsWith(LOGIN)) {

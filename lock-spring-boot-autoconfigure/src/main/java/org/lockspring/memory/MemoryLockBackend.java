@@ -20,6 +20,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.TokenLimit;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -119,6 +120,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	@Override
 	public CompletionStage<?> raiseToken(String name, long token) {
+		TokenLimit.requireRoomAbove(token);
 		return CompletableFuture.completedFuture(this.counter.accumulateAndGet(token, Math::max));
 	}
 
