@@ -1,6 +1,7 @@
 package org.lockspring.zookeeper;
 
 import java.io.File;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -65,7 +66,8 @@ class ZooKeeperWatchTests {
 	void start(@TempDir File data) throws Exception {
 		TestServers.started("zookeeper", Version.getVersion() + " (in this JVM)");
 		this.server = new ZooKeeperServer(data, data, 3000);
-		this.connections = ServerCnxnFactory.createFactory(new InetSocketAddress("127.0.0.1", 0), 10);
+		this.connections = ServerCnxnFactory.createFactory(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+				10);
 		this.connections.startup(this.server);
 		this.proxy = FaultProxy.to("127.0.0.1", this.connections.getLocalPort());
 		this.holder = new ZooKeeperProcess("127.0.0.1:" + this.connections.getLocalPort(), SESSION);
@@ -210,7 +212,7 @@ class ZooKeeperWatchTests {
 	}
 
 	private CheckedThread waiting(Runnable call) {
-		CheckedThread caller = new CheckedThread(call::run);
+		CheckedThread caller = new CheckedThread(call);
 		caller.start();
 		await().until(() -> watches() > 0);
 		return caller;
