@@ -1,10 +1,12 @@
 package org.lockspring.faults.checker;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
+import org.lockspring.faults.history.Held;
 import org.lockspring.faults.history.History;
 import org.lockspring.faults.history.Operation;
 
@@ -27,9 +29,23 @@ final class Recovery {
 			}
 		}
 		List<String> violations = new ArrayList<>();
-		waiting.forEach((workload) -> violations
-			.add("No lock for '%s' within %d ms after the faults".formatted(workload, history.recovery().toMillis())));
+		waiting.forEach((workload) -> violations.add("No lock for '%s' within %d ms after the faults%s"
+			.formatted(workload, history.recovery().toMillis(), longHolder(history, workload, deadline))));
 		return violations;
+	}
+
+	/** Tell a critical section that took too long from a lock that nobody could get. */
+	private static String longHolder(History history, String workload, long deadline) {
+		for (Operation operation : history.operations()) {
+			Long granted = operation.granted();
+			Long left = operation.left();
+			if (operation.workload().equals(workload) && granted != null && left != null && granted <= history.healed()
+					&& left >= deadline && operation.held().stream().allMatch(Held::valid)) {
+				return ": %s had a valid lease all that time, and held it for %d ms".formatted(operation.id(),
+						Duration.ofNanos(left - granted).toMillis());
+			}
+		}
+		return "";
 	}
 
 	static List<String> nothingLeft(History history) {

@@ -24,6 +24,13 @@ class RecoveryTests {
 	}
 
 	@Test
+	void holderThatKeepsItsLockTooLongIsNamed() {
+		Histories history = new Histories().held("a", "counter", 0, 900, 1600, 1L);
+		assertThat(Promise.LIVENESS.violations(history.build())).containsExactly("No lock for 'counter' within 500 ms "
+				+ "after the faults: a had a valid lease all that time, and held it for 700 ms");
+	}
+
+	@Test
 	void entryThatIsLeftIsFound() {
 		assertThat(Promise.NOTHING_LEFT.violations(new Histories().build())).isEmpty();
 		assertThat(Promise.NOTHING_LEFT.violations(new Histories().left("x").build()))
