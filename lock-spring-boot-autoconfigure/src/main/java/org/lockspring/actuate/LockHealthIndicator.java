@@ -32,6 +32,9 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 	 */
 	public static final Status DEGRADED = new Status("DEGRADED");
 
+	/** A health request has no parameter for the length of its lists. */
+	private static final int MAX_LISTED = 100;
+
 	private final LockTemplate template;
 
 	private final StoreProbe stores;
@@ -71,7 +74,10 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 		List<String> unmet = this.assumptions.unmet().stream().map(LockAssumptions.Result::statement).toList();
 		builder.up();
 		if (!unmet.isEmpty()) {
-			builder.status(DEGRADED).withDetail("unmetAssumptions", unmet);
+			builder.status(DEGRADED).withDetail("unmetAssumptions", unmet.stream().limit(MAX_LISTED).toList());
+		}
+		if (unmet.size() > MAX_LISTED) {
+			builder.withDetail("unmetAssumptionsTotal", unmet.size());
 		}
 		this.stores.probe(this.assumptions.modes(), this.guards.get()).forEach((store, failure) -> {
 			builder.withDetail(store, failure.map(Throwable::getMessage).orElse("grants locks"));

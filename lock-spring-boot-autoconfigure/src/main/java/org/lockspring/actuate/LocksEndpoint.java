@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -57,6 +58,10 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 
 	private static final Comparator<LocalLock> HOLDERS_FIRST = Comparator.comparing((lock) -> lock.owner() == null);
 
+	/** The description of a lock that nobody holds or waits for, and that has no run. */
+	private static final Map<String, Object> NOTHING = Map.of("allInstances", List.of(), "total", 0, "thisInstance",
+			List.of(), "thisInstanceTotal", 0);
+
 	private final LockTemplate template;
 
 	private final HeldLocks stored;
@@ -95,40 +100,53 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * those that this instance holds or waits for, and the latest runs of work that is
 	 * done once. If a store cannot list its locks, the answer contains the reason.
 	 * @param user the user
-	 * @param page the number of the page; 0 if it is not set
-	 * @param limit the maximum number of locks on a page, and of runs; 100 if it is not
-	 * set
-	 * @return the locks, and the number of those that all instances hold. If a store has
-	 * more than 10,000, the others are missing
+	 * @param page the number of the page of {@code allInstances}; 0 if it is not set
+	 * @param limit the maximum length of each list; 100 if it is not set
+	 * @return the lists, and how much they leave out: {@code total},
+	 * {@code thisInstanceTotal} and {@code moreRuns}. {@code totalCapped} means that a
+	 * store has at least 10,000 locks, and that the others are missing
 	 */
 	@ReadOperation
 	public Map<String, Object> locks(SecurityContext user, @Nullable Integer page, @Nullable Integer limit) {
-		int size = (limit != null) ? Math.max(0, limit) : DEFAULT_LIMIT;
+		int size = size(limit);
 		long first = (page != null) ? (long) Math.max(0, page) * size : 0;
-		Map<String, Object> locks = describe(user, null, () -> this.stored.list(MAX_LOCKS), (all) -> all.list(size));
-		if (locks.get("allInstances") instanceof List<?> all) {
-			locks.put("allInstances", all.stream().skip(first).limit(size).toList());
-			locks.put("total", all.size());
-		}
-		return locks;
+		// One more run tells whether the list is complete
+		return describe(user, null, first, size, () -> this.stored.list(MAX_LOCKS), (all) -> all.list(size + 1));
+	}
+
+	private static int size(@Nullable Integer limit) {
+		return (limit != null) ? Math.max(0, Math.min(limit, Integer.MAX_VALUE - 1)) : DEFAULT_LIMIT;
 	}
 
 	/**
-	 * Return the holder of one lock, the callers of this instance that wait for it, and
-	 * the last run if its work is done once; or all assumptions.
+	 * Describe one lock or the assumptions as {@link #find} does, with the default limit.
 	 * @param user the user
 	 * @param path the key, which may contain slashes, or {@code assumptions}
 	 * @return {@code null} if nobody holds the lock or waits for it, and there is no run
 	 */
+	public @Nullable Map<String, ?> lock(SecurityContext user, String... path) {
+		return find(user, null, path);
+	}
+
+	/**
+	 * Return the holder of one lock, the callers of this instance that wait for it, and
+	 * the last run if its work is done once; or the assumptions and their {@code total}.
+	 * @param user the user
+	 * @param limit the maximum length of each list; 100 if it is not set
+	 * @param path the key, which may contain slashes, or {@code assumptions}
+	 * @return {@code null} if nobody holds the lock or waits for it, and there is no run
+	 */
 	@ReadOperation
-	public @Nullable Map<String, ?> lock(SecurityContext user, @Selector(match = Match.ALL_REMAINING) String... path) {
+	public @Nullable Map<String, ?> find(SecurityContext user, @Nullable Integer limit,
+			@Selector(match = Match.ALL_REMAINING) String... path) {
 		String key = String.join("/", path);
 		if (key.equals(ASSUMPTIONS)) {
-			return Map.of(ASSUMPTIONS, this.assumptions.latest());
+			List<LockAssumptions.Result> latest = this.assumptions.latest();
+			return Map.of(ASSUMPTIONS, latest.stream().limit(size(limit)).toList(), "total", latest.size());
 		}
-		Map<String, Object> found = describe(user, key, () -> this.stored.find(key).stream().toList(),
+		Map<String, Object> found = describe(user, key, 0, size(limit), () -> this.stored.find(key).stream().toList(),
 				(all) -> all.findLast(key).stream().toList());
-		return found.values().stream().allMatch(List.of()::equals) ? null : found;
+		return found.equals(NOTHING) ? null : found;
 	}
 
 	/**
@@ -166,29 +184,46 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * Describe locks. A store that does not answer does not hide the callers of this
 	 * instance, which may wait for it.
 	 * @param key the key of the only lock to describe; {@code null} for all
+	 * @param first how many locks of all instances to skip
+	 * @param size the maximum length of each list
 	 */
-	private Map<String, Object> describe(SecurityContext user, @Nullable String key, Supplier<List<HeldLock>> all,
-			Function<LockRuns, List<LockRun>> latest) {
+	private Map<String, Object> describe(SecurityContext user, @Nullable String key, long first, int size,
+			Supplier<List<HeldLock>> all, Function<LockRuns, List<LockRun>> latest) {
 		boolean shown = this.showKeys.isShown(user, this.roles);
 		Map<String, Object> locks = new LinkedHashMap<>();
 		try {
-			locks.put("allInstances", all.get().stream().map((lock) -> shown ? lock : lock.withKey(MASK)).toList());
+			List<HeldLock> held = all.get();
+			locks.put("allInstances",
+					held.stream().skip(first).limit(size).map((lock) -> shown ? lock : lock.withKey(MASK)).toList());
+			locks.put("total", held.size());
+			if (isCapped(held)) {
+				locks.put("totalCapped", true);
+			}
 		}
 		catch (UnsupportedOperationException | LockException ex) {
 			locks.put("failure", String.valueOf(ex.getMessage()));
 		}
-		locks.put("thisInstance",
-				this.template.locks()
-					.stream()
-					.filter((lock) -> key == null || lock.key().equals(key))
-					.sorted(HOLDERS_FIRST.thenComparing(LocalLock::elapsed, Comparator.reverseOrder()))
-					.map((lock) -> shown ? lock : lock.withKey(MASK))
-					.toList());
+		List<LocalLock> local = this.template.locks()
+			.stream()
+			.filter((lock) -> key == null || lock.key().equals(key))
+			.sorted(HOLDERS_FIRST.thenComparing(LocalLock::elapsed, Comparator.reverseOrder()))
+			.toList();
+		locks.put("thisInstance", local.stream().limit(size).map((lock) -> shown ? lock : lock.withKey(MASK)).toList());
+		locks.put("thisInstanceTotal", local.size());
 		List<LockRun> found = runs(latest);
 		if (!found.isEmpty()) {
-			locks.put("runs", found.stream().map((run) -> shown ? run : run.withKey(MASK)).toList());
+			locks.put("runs", found.stream().limit(size).map((run) -> shown ? run : run.withKey(MASK)).toList());
+			locks.put("moreRuns", found.size() > size);
 		}
 		return locks;
+	}
+
+	private static boolean isCapped(List<HeldLock> held) {
+		return held.stream()
+			.collect(Collectors.groupingBy(HeldLock::backend, Collectors.counting()))
+			.values()
+			.stream()
+			.anyMatch((count) -> count >= MAX_LOCKS);
 	}
 
 	private List<LockRun> runs(Function<LockRuns, List<LockRun>> latest) {

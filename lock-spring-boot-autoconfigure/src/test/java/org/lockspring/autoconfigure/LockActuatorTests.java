@@ -119,6 +119,8 @@ class LockActuatorTests {
 				.contains("\"key\":\"orders/17\"", "\"mode\":\"CORRECTNESS\"", "\"thread\":\"main\"",
 						"\"token\":" + lease.fencingToken().value(), "\"elapsed\":\"PT", "\"heldBy\":null",
 						"\"heldBy\":{\"instance\":\"");
+			assertThat(get("/locks/orders/17?limit=1", "alice")).contains("\"thisInstanceTotal\":2")
+				.doesNotContain("\"owner\":null");
 			assertThat(get("/locks", "alice")).contains("orders/17");
 			await().until(() -> get("/locks", "alice").matches(".*\"renewals\":[1-9].*"));
 			assertThat(get("/locks", null)).startsWith("200 ").contains("\"key\":\"******\"").doesNotContain("orders");
