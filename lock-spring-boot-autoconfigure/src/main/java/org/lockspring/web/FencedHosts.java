@@ -68,7 +68,7 @@ record FencedHosts(Set<String> names) {
 	}
 
 	/** A query may contain secrets. */
-	private static String withoutQuery(URI uri) {
+	static String withoutQuery(URI uri) {
 		return uri.getScheme() + "://" + uri.getRawAuthority() + uri.getRawPath();
 	}
 

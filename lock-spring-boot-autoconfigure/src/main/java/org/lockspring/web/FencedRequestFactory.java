@@ -27,7 +27,8 @@ import org.springframework.util.function.SingletonSupplier;
  * <p>
  * A request with tokens follows no redirects, because HTTP clients send the headers to
  * the new host too. If the thread has lost one of its locks, the request fails with
- * {@link LockLostException} and is not sent.
+ * {@link LockLostException} and is not sent. If the receiver seems to refuse the size of
+ * the header, a warning and the status text of the response name the remedy.
  *
  * @since 0.1.0
  */
@@ -75,7 +76,10 @@ public final class FencedRequestFactory implements ClientHttpRequestFactory {
 				response.close();
 				throw FencedHosts.redirected(request.getURI(), location);
 			}
-			return response;
+			return new OversizedHeader(request.getURI(), request.getHeaders(), this.tokens)
+				.report(response.getStatusCode(), response.getHeaders())
+				.<ClientHttpResponse>map((explanation) -> new ExplainedResponse(response, explanation))
+				.orElse(response);
 		}
 
 	}

@@ -2,12 +2,14 @@ package org.lockspring.web;
 
 import java.net.URI;
 import java.util.Collection;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.springframework.core.io.buffer.DataBufferUtils;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.client.reactive.ClientHttpConnector;
 import org.springframework.http.client.reactive.ClientHttpRequest;
@@ -55,11 +57,16 @@ public final class ReactiveFencedConnector implements ClientHttpConnector {
 			if (tokens.isEmpty()) {
 				return this.others.connect(method, uri, requestCallback);
 			}
+			AtomicReference<HttpHeaders> sent = new AtomicReference<>(HttpHeaders.EMPTY);
 			return this.fenced.get().connect(method, uri, (request) -> {
 				request.getHeaders().set(FencingTokenHeader.NAME, tokens);
 				FencedHosts.sending(method, leases);
+				sent.set(request.getHeaders());
 				return requestCallback.apply(request);
-			}).flatMap((response) -> refuseRedirect(uri, response));
+			})
+				.doOnNext((response) -> new OversizedHeader(uri, sent.get(), tokens).report(response.getStatusCode(),
+						response.getHeaders()))
+				.flatMap((response) -> refuseRedirect(uri, response));
 		});
 	}
 
