@@ -2,6 +2,7 @@ package org.lockspring.core;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -48,10 +49,12 @@ final class TransactionSections {
 		SortedMap<String, LockRequest> missing = new TreeMap<>();
 		requests.forEach((request) -> missing.put(this.names.of(request.key()), this.settings.complete(request)));
 		LockLease held = null;
-		for (LockLease lease : CurrentLock.leases()) {
-			if (lease instanceof TransactionLease known && lease.isValid() && missing.remove(lease.name()) != null) {
+		for (Map.Entry<String, LockRequest> wanted : new TreeMap<>(missing).entrySet()) {
+			TransactionLease known = findHeld(wanted.getValue().key(), wanted.getKey());
+			if (known != null) {
 				known.reenter();
-				held = lease;
+				missing.remove(wanted.getKey());
+				held = known;
 			}
 		}
 		try {
@@ -64,6 +67,15 @@ final class TransactionSections {
 		catch (Throwable ex) {
 			throw (E) ex;
 		}
+	}
+
+	private static @Nullable TransactionLease findHeld(String key, String name) {
+		for (LockLease lease : CurrentLock.leases(key)) {
+			if (lease instanceof TransactionLease known && known.isValid() && known.name().equals(name)) {
+				return known;
+			}
+		}
+		return null;
 	}
 
 	/** Acquire the locks. They are held until the transaction ends that this begins. */

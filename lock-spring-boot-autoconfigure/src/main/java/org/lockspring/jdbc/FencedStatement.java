@@ -49,7 +49,7 @@ final class FencedStatement implements InvocationHandler {
 		}
 		CurrentLock.Callback<@Nullable Object, Throwable> call = () -> AopUtils
 			.invokeJoinpointUsingReflection(this.target, method, (args != null) ? args : new Object[0]);
-		if (name.startsWith("execute") && isUnderLock() && this.connection.getAutoCommit()
+		if (name.startsWith("execute") && this.connection.getAutoCommit() && isUnderLock()
 				&& (writingBatch || writes(sql(args, this.prepared)))) {
 			// In a transaction, PostgreSQL would return a cursor, which the commit closes
 			this.target.setFetchSize(0);

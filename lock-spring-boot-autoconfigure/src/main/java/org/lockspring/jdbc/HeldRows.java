@@ -1,11 +1,15 @@
 package org.lockspring.jdbc;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLostException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -23,9 +27,16 @@ final class HeldRows implements TransactionSynchronization {
 
 	private final DataSource dataSource;
 
-	private final Map<Object, Map<String, Long>> savepoints = new HashMap<>();
+	private final Map<String, Long> tokens = new HashMap<>();
 
-	private Map<String, Long> tokens = new HashMap<>();
+	/** The changes of the tokens, oldest first. */
+	private final Deque<Change> changes = new ArrayDeque<>();
+
+	/** The number of changes before each savepoint. */
+	private final Map<Object, Integer> savepoints = new HashMap<>();
+
+	/** The connection holder of the transaction that has last asked for the rows. */
+	private @Nullable Object holder;
 
 	private HeldRows(LockRows rows, DataSource dataSource) {
 		this.dataSource = dataSource;
@@ -34,6 +45,21 @@ final class HeldRows implements TransactionSynchronization {
 
 	/** Return those of the current transaction. */
 	static HeldRows of(LockRows rows, DataSource dataSource) {
+		Object holder = TransactionSynchronizationManager.getResource(dataSource);
+		// A callback may begin another transaction before these rows are unbound
+		if (TransactionSynchronizationManager.getResource(rows) instanceof HeldRows bound
+				&& Objects.equals(bound.holder, holder)) {
+			return bound;
+		}
+		HeldRows found = search(rows, dataSource);
+		found.holder = holder;
+		found.unbind();
+		TransactionSynchronizationManager.bindResource(rows, found);
+		return found;
+	}
+
+	/** Spring copies and sorts all synchronizations, so the result is worth binding. */
+	private static HeldRows search(LockRows rows, DataSource dataSource) {
 		for (TransactionSynchronization present : TransactionSynchronizationManager.getSynchronizations()) {
 			if (present instanceof HeldRows held && held.rows.equals(rows)) {
 				return held;
@@ -51,25 +77,41 @@ final class HeldRows implements TransactionSynchronization {
 			return held;
 		}
 		long token = this.rows.lock(name, wait, hasRead);
-		if (this.rows.canLoseLocks()) {
-			// If the first lock was lost, so was what was written under it
-			this.tokens.putIfAbsent(name, token);
-		}
-		else {
+		// If the first lock was lost, so was what was written under it
+		if (held == null || !this.rows.canLoseLocks()) {
 			this.tokens.put(name, token);
+			this.changes.addLast(new Change(name, held));
 		}
 		return token;
 	}
 
 	@Override
 	public void savepoint(Object savepoint) {
-		this.savepoints.put(savepoint, new HashMap<>(this.tokens));
+		this.savepoints.put(savepoint, this.changes.size());
 	}
 
 	/** Forget the locks that are newer than the savepoint: the rollback ends them. */
 	@Override
 	public void savepointRollback(Object savepoint) {
-		this.tokens = new HashMap<>(this.savepoints.getOrDefault(savepoint, Map.of()));
+		int older = this.savepoints.getOrDefault(savepoint, 0);
+		while (this.changes.size() > older) {
+			Change undone = this.changes.removeLast();
+			this.tokens.compute(undone.name(), (name, token) -> undone.before());
+		}
+	}
+
+	@Override
+	public void suspend() {
+		unbind();
+	}
+
+	@Override
+	public void afterCompletion(int status) {
+		unbind();
+	}
+
+	private void unbind() {
+		TransactionSynchronizationManager.unbindResourceIfPossible(this.rows);
 	}
 
 	@Override
@@ -80,8 +122,8 @@ final class HeldRows implements TransactionSynchronization {
 		catch (DataAccessException ex) {
 			// JPA calls this even if it will roll back, when PostgreSQL may refuse
 			// queries
-			if (!(TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder holder
-					&& holder.isRollbackOnly())) {
+			if (!(TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder bound
+					&& bound.isRollbackOnly())) {
 				throw ex;
 			}
 		}
@@ -97,6 +139,9 @@ final class HeldRows implements TransactionSynchronization {
 							.formatted(name));
 			}
 		});
+	}
+
+	private record Change(String name, @Nullable Long before) {
 	}
 
 }

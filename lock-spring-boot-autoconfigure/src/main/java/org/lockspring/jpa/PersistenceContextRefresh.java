@@ -161,7 +161,7 @@ public final class PersistenceContextRefresh
 
 	@Override
 	public void leaving(LockLease lease) {
-		if (CurrentLock.leases().stream().noneMatch((held) -> held.name().equals(lease.name()))) {
+		if (CurrentLock.leases(lease.key()).stream().noneMatch((held) -> held.name().equals(lease.name()))) {
 			sessions().forEach((session) -> this.cache.end(session, lease));
 		}
 	}

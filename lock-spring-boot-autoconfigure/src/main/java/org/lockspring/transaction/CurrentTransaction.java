@@ -1,7 +1,6 @@
 package org.lockspring.transaction;
 
 import java.util.Optional;
-import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
@@ -20,6 +19,8 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 	private static final ThreadLocal<@Nullable CurrentTransaction> innermost = new ThreadLocal<>();
 
 	private final TransactionStatus status;
+
+	private final TransactionCallbacks callbacks = TransactionCallbacks.search();
 
 	private final @Nullable CurrentTransaction outer = get();
 
@@ -107,7 +108,7 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 
 	private static Optional<CurrentTransaction> registered() {
 		return Optional.ofNullable(get())
-			.filter((current) -> callbacks(CurrentTransaction.class).anyMatch(current::equals));
+			.filter((current) -> TransactionCallbacks.current().filter(current.callbacks::equals).isPresent());
 	}
 
 	/** Remember that the transaction is about to commit. */
@@ -116,15 +117,6 @@ final class CurrentTransaction implements TransactionSynchronization, PriorityOr
 		if (current != null && current.status.equals(transaction)) {
 			current.completing = true;
 		}
-	}
-
-	/** Return the registered callbacks of one type. */
-	static <T> Stream<T> callbacks(Class<T> type) {
-		return !TransactionSynchronizationManager.isSynchronizationActive() ? Stream.empty()
-				: TransactionSynchronizationManager.getSynchronizations()
-					.stream()
-					.filter(type::isInstance)
-					.map(type::cast);
 	}
 
 	@Override

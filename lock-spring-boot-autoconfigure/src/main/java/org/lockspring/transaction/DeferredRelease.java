@@ -18,7 +18,6 @@ import org.lockspring.core.ManagedLease;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -36,6 +35,9 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 	private final Map<ManagedLease, Users> leases = new ConcurrentHashMap<>();
 
+	/** The same transactions by their thread, and then by the key of the lease. */
+	private final Map<Thread, Map<String, List<TransactionLease>>> threads = new ConcurrentHashMap<>();
+
 	private final Set<String> reported = ConcurrentHashMap.newKeySet();
 
 	/** Create a participant that no transaction uses yet. */
@@ -51,8 +53,8 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 	@Override
 	public void entering(ManagedLease lease) {
-		if (CurrentTransaction.callbacks(TransactionLease.class).noneMatch((found) -> found.lease.equals(lease))) {
-			acquired(lease);
+		if (CurrentTransaction.isOpen() && !PendingReleases.current().orElseThrow().contains(lease)) {
+			register(lease);
 		}
 	}
 
@@ -77,45 +79,70 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 	@Override
 	public Collection<ManagedLease> kept() {
-		return this.leases.values()
-			.stream()
-			.filter((users) -> users.release() != null)
-			.flatMap((users) -> users.transactions().stream())
-			.filter((kept) -> kept.thread.equals(Thread.currentThread()))
-			.map((kept) -> kept.lease)
-			.toList();
+		return ofThisThread().keySet().stream().flatMap((key) -> kept(key).stream()).toList();
+	}
+
+	@Override
+	public Collection<ManagedLease> kept(String key) {
+		List<TransactionLease> used = ofThisThread().get(key);
+		return (used != null) ? used.stream().map((each) -> each.lease).filter(this::isKept).toList() : List.of();
+	}
+
+	private Map<String, List<TransactionLease>> ofThisThread() {
+		return this.threads.getOrDefault(Thread.currentThread(), Map.of());
+	}
+
+	private boolean isKept(ManagedLease lease) {
+		Users users = this.leases.get(lease);
+		return users != null && users.release() != null;
 	}
 
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
-		CurrentTransaction.callbacks(TransactionLease.class).forEach(TransactionLease::addCallback);
+		// The application has registered its own callbacks by now
+		PendingReleases.current().ifPresent(PendingReleases::postpone);
 	}
 
 	@Override
 	public void beforeRollback(TransactionExecution transaction) {
-		CurrentTransaction.callbacks(TransactionLease.class).forEach(TransactionLease::addCallback);
+		PendingReleases.current().ifPresent(PendingReleases::postpone);
 	}
 
 	private void register(ManagedLease lease) {
 		TransactionLease registered = new TransactionLease(lease);
-		this.leases.merge(lease, new Users(List.of(registered), null),
-				(present, added) -> new Users(
-						Stream.concat(present.transactions().stream(), Stream.of(registered)).toList(),
-						present.release()));
-		TransactionSynchronizationManager.registerSynchronization(registered);
+		List<TransactionLease> added = List.of(registered);
+		this.leases.merge(lease, new Users(added, null),
+				(present, absent) -> new Users(concat(present.transactions(), added), present.release()));
+		this.threads.compute(registered.thread, (thread, present) -> {
+			Map<String, List<TransactionLease>> keys = (present != null) ? present : new ConcurrentHashMap<>();
+			keys.merge(lease.key(), added, DeferredRelease::concat);
+			return keys;
+		});
+		PendingReleases.current().orElseThrow().add(lease, () -> unregister(registered));
 	}
 
 	private void unregister(TransactionLease completed) {
+		this.threads.computeIfPresent(completed.thread, (thread, keys) -> {
+			keys.computeIfPresent(completed.lease.key(), (key, present) -> without(present, completed));
+			return keys.isEmpty() ? null : keys;
+		});
 		AtomicReference<@Nullable Runnable> release = new AtomicReference<>();
 		this.leases.computeIfPresent(completed.lease, (key, present) -> {
-			List<TransactionLease> others = present.transactions()
-				.stream()
-				.filter((other) -> !other.equals(completed))
-				.toList();
-			release.set(others.isEmpty() ? present.release() : null);
-			return others.isEmpty() ? null : new Users(others, present.release());
+			List<TransactionLease> others = without(present.transactions(), completed);
+			release.set((others == null) ? present.release() : null);
+			return (others == null) ? null : new Users(others, present.release());
 		});
 		Optional.ofNullable(release.get()).ifPresent(Runnable::run);
+	}
+
+	private static List<TransactionLease> concat(List<TransactionLease> first, List<TransactionLease> second) {
+		return Stream.concat(first.stream(), second.stream()).toList();
+	}
+
+	/** Return the others; {@code null} if there are none. */
+	private static @Nullable List<TransactionLease> without(List<TransactionLease> all, TransactionLease removed) {
+		List<TransactionLease> others = all.stream().filter((other) -> !other.equals(removed)).toList();
+		return others.isEmpty() ? null : others;
 	}
 
 	/**
@@ -127,8 +154,8 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 	private record Users(List<TransactionLease> transactions, @Nullable Runnable release) {
 	}
 
-	/** One lease inside one transaction. Its last callback releases the lock. */
-	private final class TransactionLease implements TransactionSynchronization {
+	/** One lease inside one transaction. */
+	private static final class TransactionLease {
 
 		private final ManagedLease lease;
 
@@ -137,34 +164,8 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 		private final String transaction = String
 			.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
 
-		private int callbacks = 1;
-
 		TransactionLease(ManagedLease lease) {
 			this.lease = lease;
-		}
-
-		/**
-		 * Let another callback release the lock. Callbacks of equal order are called as
-		 * they were registered, and the application has registered its own by now.
-		 */
-		void addCallback() {
-			this.callbacks++;
-			TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-
-				@Override
-				public void afterCompletion(int status) {
-					TransactionLease.this.afterCompletion(status);
-				}
-
-			});
-		}
-
-		@Override
-		public void afterCompletion(int status) {
-			this.callbacks--;
-			if (this.callbacks == 0) {
-				unregister(this);
-			}
 		}
 
 	}

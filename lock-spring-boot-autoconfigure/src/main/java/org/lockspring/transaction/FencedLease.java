@@ -14,8 +14,6 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.springframework.core.Ordered;
-import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
@@ -28,7 +26,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * them: a rollback to a savepoint, an error after which PostgreSQL releases all row
  * locks, or a deadlock for which MySQL and MariaDB roll back the whole transaction.
  */
-final class FencedLease implements TransactionSynchronization, PriorityOrdered {
+final class FencedLease implements TransactionSynchronization {
 
 	private static final Log logger = LogFactory.getLog(FencedLease.class);
 
@@ -59,18 +57,12 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 		this.commitsBefore = lease.commits();
 	}
 
-	/** Return the leases that were claimed when a transaction began. */
-	static Stream<FencedLease> in(TransactionExecution transaction) {
-		return CurrentTransaction.callbacks(FencedLease.class)
-			.filter((fenced) -> transaction.equals(fenced.transaction));
-	}
-
 	/** Return whether the lock was acquired inside the current transaction. */
 	boolean isClaimedInside(ManagedLease lease) {
 		return this.transaction == null && this.lease.equals(lease);
 	}
 
-	boolean isOf(ManagedLease lease) {
+	private boolean isOf(ManagedLease lease) {
 		return this.lease.acquisition().equals(lease.acquisition());
 	}
 
@@ -147,12 +139,6 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 	}
 
 	@Override
-	public int getOrder() {
-		// Callbacks after the commit are no longer protected by this transaction
-		return Ordered.HIGHEST_PRECEDENCE;
-	}
-
-	@Override
 	public void beforeCommit(boolean readOnly) {
 		if (this.refusal == null && this.claims.stream().anyMatch(Claim::isShared)) {
 			// These transactions wait for each other's commits, so a commit must not wait
@@ -194,7 +180,7 @@ final class FencedLease implements TransactionSynchronization, PriorityOrdered {
 
 	private void restoreClaims() {
 		boolean continues = this.transaction == null && this.lease.isValid()
-				&& CurrentLock.leases()
+				&& CurrentLock.leases(this.lease.key())
 					.stream()
 					.anyMatch((bound) -> bound instanceof ManagedLease managed && isOf(managed));
 		try {

@@ -16,7 +16,7 @@ record RefusedTransactions(PlatformTransactionManager manager) implements Transa
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
 		// After an exception, the manager would resume suspended resources a second time
 		if (transaction instanceof DefaultTransactionStatus status && status.getSuspendedResources() == null) {
-			FencedLease.in(transaction).flatMap(FencedLease::refusal).findFirst().ifPresent((refusal) -> {
+			FencedLeases.in(transaction).flatMap(FencedLease::refusal).findFirst().ifPresent((refusal) -> {
 				try {
 					this.manager.rollback(status);
 				}

@@ -182,7 +182,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 					"Lock %s cannot be re-entered: it was lost or closed".formatted(LockRequest.describe(lease.key())));
 		}
 		try {
-			if (CurrentTransaction.callbacks(FencedLease.class).noneMatch((fenced) -> fenced.isOf(lease))) {
+			if (FencedLeases.of(lease).findAny().isEmpty()) {
 				fence(lease, null);
 			}
 		}
@@ -275,14 +275,17 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 
 	/** Claim at the guards that do not join the current transaction, or the next one. */
 	private void claimAhead(ManagedLease lease) {
-		List<FencingGuard> later = claimedAtBegin(lease);
 		boolean active = TransactionSynchronizationManager.isActualTransactionActive();
+		if (!active && this.guards.get().isEmpty()) {
+			return;
+		}
+		List<FencingGuard> later = claimedAtBegin(lease);
 		// Otherwise, a guard would join a transaction that has ended
 		TransactionSynchronizationManager.setActualTransactionActive(CurrentTransaction.isOpen());
 		try {
 			guards(lease).filter((guard) -> !later.contains(guard) && !guard.joinsCurrentTransaction())
 				.forEach((guard) -> guard.claim(lease.name(), token(lease)));
-			if (!active && later.isEmpty() && !this.guards.get().isEmpty()) {
+			if (!active && later.isEmpty()) {
 				this.claimedAt.put(lease.acquisition(), System.nanoTime());
 			}
 		}
@@ -299,9 +302,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 */
 	@Override
 	public void reentering(ManagedLease lease) {
-		CurrentTransaction.callbacks(FencedLease.class)
-			.filter((fenced) -> fenced.isClaimedInside(lease))
-			.forEach(FencedLease::claimAgain);
+		FencedLeases.of(lease).filter((fenced) -> fenced.isClaimedInside(lease)).forEach(FencedLease::claimAgain);
 		entering(lease);
 	}
 
@@ -368,9 +369,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 				fenced.refuse(ex);
 			}
 		}
-		if (synchronizes) {
-			TransactionSynchronizationManager.registerSynchronization(fenced);
-		}
+		FencedLeases.register(fenced, lease, transaction);
 	}
 
 	/**
@@ -409,7 +408,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
 		if (transaction instanceof TransactionStatus && transaction.isNewTransaction()) {
-			FencedLease.in(transaction).forEach(FencedLease::checkCommit);
+			FencedLeases.in(transaction).forEach(FencedLease::checkCommit);
 			CurrentTransaction.markCompleting(transaction);
 		}
 	}
@@ -430,7 +429,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 * synchronizations, which are called only when the outer transaction ends.
 	 */
 	private static void end(TransactionExecution transaction, int status) {
-		FencedLease.in(transaction).forEach((fenced) -> fenced.afterCompletion(status));
+		FencedLeases.in(transaction).forEach((fenced) -> fenced.afterCompletion(status));
 		CurrentTransaction.ended(transaction);
 		if (status != TransactionSynchronization.STATUS_ROLLED_BACK && transaction.isNewTransaction()
 				&& !transaction.isReadOnly()) {

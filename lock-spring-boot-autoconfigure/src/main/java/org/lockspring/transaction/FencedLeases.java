@@ -1,0 +1,56 @@
+package org.lockspring.transaction;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.core.ManagedLease;
+import org.springframework.transaction.TransactionExecution;
+
+/** The fenced leases among the callbacks of the current transaction. */
+final class FencedLeases {
+
+	private final Map<ManagedLease, List<FencedLease>> byAcquisition = new HashMap<>();
+
+	/** The transactions of two managers can share one list of callbacks. */
+	private final Map<TransactionExecution, List<FencedLease>> byTransaction = new HashMap<>();
+
+	private FencedLeases() {
+	}
+
+	/**
+	 * Register a fenced lease, unless synchronization is not active.
+	 * @param transaction the transaction if the lease was claimed when it began
+	 */
+	static void register(FencedLease fenced, ManagedLease lease, @Nullable TransactionExecution transaction) {
+		TransactionCallbacks.current().ifPresent((callbacks) -> {
+			FencedLeases all = callbacks.state(FencedLeases.class, FencedLeases::new);
+			all.byAcquisition.computeIfAbsent(lease.acquisition(), (absent) -> new ArrayList<>(1)).add(fenced);
+			if (transaction != null) {
+				all.byTransaction.computeIfAbsent(transaction, (absent) -> new ArrayList<>(1)).add(fenced);
+			}
+			// Callbacks after the commit are no longer protected by this transaction
+			callbacks.registerFirst(fenced);
+		});
+	}
+
+	/** Return the leases that were claimed when a transaction began. */
+	static Stream<FencedLease> in(TransactionExecution transaction) {
+		return current().flatMap((all) -> all.byTransaction.getOrDefault(transaction, List.of()).stream());
+	}
+
+	/** Return the claims of a lease, and of the other handles of its acquisition. */
+	static Stream<FencedLease> of(ManagedLease lease) {
+		return current().flatMap((all) -> all.byAcquisition.getOrDefault(lease.acquisition(), List.of()).stream());
+	}
+
+	private static Stream<FencedLeases> current() {
+		return TransactionCallbacks.current()
+			.map((callbacks) -> callbacks.state(FencedLeases.class, FencedLeases::new))
+			.stream();
+	}
+
+}
