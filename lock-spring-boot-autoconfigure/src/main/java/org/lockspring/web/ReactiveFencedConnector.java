@@ -2,6 +2,7 @@ package org.lockspring.web;
 
 import java.net.URI;
 import java.util.Collection;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,8 +65,8 @@ public final class ReactiveFencedConnector implements ClientHttpConnector {
 				sent.set(request.getHeaders());
 				return requestCallback.apply(request);
 			})
-				.doOnNext((response) -> new OversizedHeader(uri, sent.get(), tokens).report(response.getStatusCode(),
-						response.getHeaders()))
+				.doOnNext((response) -> new OversizedHeader(uri, Objects.requireNonNull(sent.get()), tokens)
+					.report(response.getStatusCode(), response.getHeaders()))
 				.flatMap((response) -> refuseRedirect(uri, response));
 		});
 	}
