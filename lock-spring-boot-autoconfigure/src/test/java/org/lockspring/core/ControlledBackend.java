@@ -18,7 +18,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.memory.MemoryLockBackend;
 
 /** A store in memory that counts its requests and can be cut off. */
-class ControlledBackend implements LockBackend {
+public class ControlledBackend implements LockBackend {
 
 	final MemoryLockBackend store;
 
@@ -35,15 +35,18 @@ class ControlledBackend implements LockBackend {
 
 	final AtomicInteger failures = new AtomicInteger();
 
-	volatile boolean cutOff;
+	public volatile boolean cutOff;
 
 	/** Notified of each request, on the thread that sends it. */
-	volatile Runnable onRequest = () -> {
+	public volatile Runnable onRequest = () -> {
 	};
 
 	/** Notified when the store has renewed, before the answer arrives. */
 	volatile Runnable afterRenewal = () -> {
 	};
+
+	/** Renewals happen at once, but are answered when this is done. */
+	volatile CompletableFuture<?> renewalAnswers = CompletableFuture.completedFuture(null);
 
 	/** Releases happen at once, but are answered when this is done. */
 	volatile CompletableFuture<?> releaseAnswers = CompletableFuture.completedFuture(null);
@@ -51,7 +54,7 @@ class ControlledBackend implements LockBackend {
 	/** Hand-overs happen at once, but are answered when this is done. */
 	volatile CompletableFuture<?> handOverAnswers = CompletableFuture.completedFuture(null);
 
-	ControlledBackend(MemoryLockBackend store) {
+	public ControlledBackend(MemoryLockBackend store) {
 		this.store = store;
 	}
 
@@ -129,7 +132,7 @@ class ControlledBackend implements LockBackend {
 			requireConnection();
 			CompletionStage<Ownership> answer = this.delegate.renew(ttl);
 			ControlledBackend.this.afterRenewal.run();
-			return answer;
+			return ControlledBackend.this.renewalAnswers.thenCombine(answer, (done, ownership) -> ownership);
 		}
 
 		@Override

@@ -4,17 +4,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
@@ -35,20 +38,25 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-/**
- * A lease while it is held: renewed, lost, ended. The machine may stand still for two
- * seconds at any moment: a lease that has to last is renewed long before it ends, and
- * whoever asks for one that has to end waits for an answer that comes in time.
- */
+/** A lease while it is held: renewed, lost, ended. */
 @ExtendWith(OutputCaptureExtension.class)
 class LeaseLifeTests {
 
 	private static final Duration LONG = Duration.ofSeconds(60);
 
-	/** For a lease that has to be renewed. */
+	/** On the real clock, a lease with this ttl survives a stall of two seconds. */
 	private static final Duration TTL = Duration.ofMillis(3600);
 
-	private final MemoryLockBackend store = new MemoryLockBackend();
+	/** The ttl without the allowance for the store's clock: one percent and 2 ms. */
+	private static final Duration VALIDITY = Duration.ofMillis(3562);
+
+	private static final Duration RENEWAL_INTERVAL = TTL.dividedBy(3);
+
+	private static final Duration RETRY_PAUSE = TTL.dividedBy(20);
+
+	private final LockstepTime time = new LockstepTime();
+
+	private final MemoryLockBackend store = this.time.store();
 
 	private final ControlledBackend backend = new ControlledBackend(this.store);
 
@@ -59,8 +67,7 @@ class LeaseLifeTests {
 	private LockTemplate template(OnLoss onLoss, Duration maxHold, OnUnavailable onUnavailable) {
 		LockSettings settings = new LockSettings("app", LongTtl.VALUE, Duration.ZERO, maxHold, onLoss,
 				HandOverLimits.DEFAULT, onUnavailable);
-		return new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(),
-				new SimpleAsyncTaskExecutor("lock-renewal-"), this.losses::add);
+		return this.time.template(this.backend, settings, List.of(), this.time, this.losses::add);
 	}
 
 	@AfterEach
@@ -72,23 +79,37 @@ class LeaseLifeTests {
 		return LockRequest.of(key).withTtl(TTL);
 	}
 
-	/** Ask for a lease that ends soon, whatever its holder does. */
 	private static LockRequest ending(String key) {
-		return LockRequest.of(key)
-			.withTtl(Duration.ofMillis(300))
-			.withAutoRenew(false)
-			.withWaitTime(Duration.ofSeconds(50));
+		return renewed(key).withAutoRenew(false);
+	}
+
+	/** Ask for a short lease on the real clock, and wait until a grant comes in time. */
+	private static LockRequest brief(String key) {
+		return LockRequest.of(key).withTtl(Duration.ofMillis(300)).withWaitTime(Duration.ofSeconds(50));
+	}
+
+	@Test
+	void realTimerRenewsOneLeaseAndExpiresAnother() {
+		useRealTime(new SimpleAsyncTaskExecutor("lock-renewal-"));
+		try (LockLease kept = this.template.acquire(renewed("kept"));
+				LockLease expired = this.template.acquire(brief("expired").withAutoRenew(false))) {
+			// Asking a lease whether it is valid would reveal its end without the timer
+			await().until(() -> !this.losses.isEmpty() && !this.backend.renewals.isEmpty());
+			assertThat(this.losses).extracting(LockLostEvent::key).containsExactly("expired");
+			assertThat(expired.isValid()).isFalse();
+			assertThat(kept.isValid()).isTrue();
+		}
 	}
 
 	@Test
 	void bodyLongerThanItsTtlKeepsTheLock() {
 		LockRequest other = renewed("other").withMode(LockMode.CORRECTNESS);
 		this.template.executeAll(List.of(renewed("k"), other), (lease) -> {
-			long start = System.nanoTime();
-			await().pollInterval(Duration.ofMillis(20)).until(() -> {
+			for (int i = 1; i <= 9; i++) {
+				this.time.advance(RENEWAL_INTERVAL);
+				assertThat(this.backend.renewals).hasSize(2 * i);
 				assertThat(isFree("k") || isFree("other")).isFalse();
-				return System.nanoTime() - start > TTL.toNanos();
-			});
+			}
 			assertThat(CurrentLock.leases()).hasSize(2).allMatch(LockLease::isValid);
 			return null;
 		});
@@ -99,23 +120,18 @@ class LeaseLifeTests {
 	@Test
 	void leaseIsNotRenewedAfterItsRelease() {
 		this.template.execute(renewed("k"), (lease) -> {
-			await().until(() -> !this.backend.renewals.isEmpty());
+			this.time.expectAfter(RENEWAL_INTERVAL, () -> !this.backend.renewals.isEmpty());
 			return null;
 		});
-		int renewals = this.backend.renewals.size();
-		Duration later = TTL.plusMillis(1);
-		LockLease next = this.template.acquire(LockRequest.of("next").withTtl(later));
-		// The renewal of the first lease would have been due before
-		await().until(() -> this.backend.renewals.contains(later));
-		assertThat(this.backend.renewals.stream().skip(renewals)).containsOnly(later);
-		next.close();
 		assertThat(isFree("k")).isTrue();
+		this.time.advance(LONG);
+		assertThat(this.backend.renewals).containsExactly(TTL);
 	}
 
 	@Test
 	void withoutRenewalTheLossIsNoticedByTheDeadlineAlone() {
 		LockLease lease = this.template.acquire(ending("k").withCaller("Job#run"));
-		await().until(() -> !this.losses.isEmpty());
+		this.time.expectAfter(VALIDITY, this::hasLoss);
 		assertThat(lease.isValid()).isFalse();
 		assertThat(this.backend.renewals).isEmpty();
 		assertThat(this.losses).singleElement().satisfies((event) -> {
@@ -129,13 +145,13 @@ class LeaseLifeTests {
 
 	@Test
 	void renewalIsTriedAgainAfterAFailure() {
-		Duration ttl = Duration.ofMillis(4500);
-		this.template.execute(LockRequest.of("k").withTtl(ttl), (lease) -> {
-			await().until(() -> !this.backend.renewals.isEmpty());
+		this.template.execute(renewed("k"), (lease) -> {
 			this.backend.cutOff = true;
-			await().until(() -> this.backend.failures.get() >= 2);
+			this.time.expectAfter(RENEWAL_INTERVAL, () -> this.backend.failures.get() == 1);
+			this.time.expectAfter(RETRY_PAUSE, () -> this.backend.failures.get() == 2);
 			this.backend.cutOff = false;
-			await().until(() -> lease.remaining().compareTo(ttl.minusSeconds(1)) > 0);
+			this.time.advance(RETRY_PAUSE);
+			assertThat(lease.remaining()).isEqualTo(VALIDITY);
 			return null;
 		});
 		assertThat(this.losses).isEmpty();
@@ -143,14 +159,11 @@ class LeaseLifeTests {
 
 	@Test
 	void holderThatIsCutOffKnowsThatItLostBeforeAnybodyElseHoldsTheLock() {
-		LockLease lease = this.template.acquire(ending("k").withAutoRenew(true));
+		LockLease lease = this.template.acquire(renewed("k"));
 		this.backend.cutOff = true;
-		await().pollInterval(Duration.ofMillis(1)).until(() -> {
-			boolean free = isFree("k");
-			assertThat(free && lease.isValid()).isFalse();
-			return free;
-		});
-		await().until(() -> this.losses.size() == 1);
+		this.time.expectAfter(VALIDITY, this::hasLoss);
+		assertThat(lease.isValid()).isFalse();
+		this.time.expectAfter(TTL.minus(VALIDITY), () -> isFree("k"));
 		this.backend.cutOff = false;
 		lease.close();
 		assertThat(this.losses).hasSize(1);
@@ -161,7 +174,7 @@ class LeaseLifeTests {
 		LockLease lease = this.template.acquire(renewed("k"));
 		this.store.reset();
 		this.store.acquire(attempt("app:{k}")).toCompletableFuture().join();
-		await().until(() -> !this.losses.isEmpty());
+		this.time.expectAfter(RENEWAL_INTERVAL, this::hasLoss);
 		assertThat(this.losses.get(0).reason()).hasMessageContaining("another holder has it now");
 		assertThat(lease.isValid()).isFalse();
 		lease.close();
@@ -172,7 +185,7 @@ class LeaseLifeTests {
 	void renewalDoesNotBringBackAnEntryThatIsGone() {
 		LockLease lease = this.template.acquire(renewed("k"));
 		this.store.reset();
-		await().until(() -> !this.losses.isEmpty());
+		this.time.expectAfter(RENEWAL_INTERVAL, this::hasLoss);
 		assertThat(this.losses.get(0).reason()).hasMessageContaining("expired or was removed");
 		assertThat(isFree("k")).isTrue();
 		lease.close();
@@ -180,10 +193,11 @@ class LeaseLifeTests {
 
 	@Test
 	void renewalEndsAtTheLongestHold(CapturedOutput output) {
-		LockLease lease = this.template.acquire(renewed("k").withMaxHold(Duration.ofMillis(10)).withCaller("Job#hang"));
-		await().until(() -> isFree("k"));
+		LockLease lease = this.template.acquire(renewed("k").withMaxHold(TTL).withCaller("Job#hang"));
+		this.time.expectAfter(RENEWAL_INTERVAL.multipliedBy(2).plus(VALIDITY), this::hasLoss);
+		assertThat(this.backend.renewals).hasSize(2);
 		assertThat(lease.isValid()).isFalse();
-		await().until(() -> this.losses.size() == 1);
+		assertThat(isFree("k")).isTrue();
 		assertThat(output.getOut().lines().filter((line) -> line.contains("Job#hang") && line.contains("max-hold")))
 			.singleElement()
 			.asString()
@@ -198,16 +212,14 @@ class LeaseLifeTests {
 		LockRequest request = ending("k").withMode(LockMode.CORRECTNESS);
 		assertThatExceptionOfType(InterruptedException.class)
 			.isThrownBy(() -> this.template.execute(request, (lease) -> {
-				new CountDownLatch(1).await();
+				this.time.expectAfter(VALIDITY, Thread.currentThread()::isInterrupted);
+				Thread.sleep(LONG.toMillis());
 				return null;
 			}))
 			.satisfies((ex) -> assertThat(ex.getSuppressed()).singleElement().isInstanceOf(LockLostException.class));
 		assertThatExceptionOfType(LockOutcomeUnknownException.class)
 			.isThrownBy(() -> this.template.execute(request, (lease) -> {
-				long start = System.nanoTime();
-				while (!Thread.currentThread().isInterrupted()) {
-					assertThat(System.nanoTime() - start).isLessThan(LONG.toNanos());
-				}
+				this.time.expectAfter(VALIDITY, Thread.currentThread()::isInterrupted);
 				return null;
 			}));
 		assertThat(Thread.currentThread().isInterrupted()).isFalse();
@@ -219,12 +231,12 @@ class LeaseLifeTests {
 		LeaseParticipant slow = new LeaseParticipant() {
 			@Override
 			public void acquired(ManagedLease lease) {
-				await().until(() -> !lease.isValid());
+				LeaseLifeTests.this.time.expectAfter(VALIDITY, LeaseLifeTests.this::hasLoss);
 			}
 		};
 		LockSettings settings = new LockSettings("app", LongTtl.VALUE, Duration.ZERO, Duration.ofHours(1),
 				OnLoss.INTERRUPT, HandOverLimits.DEFAULT, OnUnavailable.FAIL);
-		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(slow));
+		this.template = this.time.template(this.backend, settings, List.of(slow), this.time, this.losses::add);
 		assertThatExceptionOfType(InterruptedException.class)
 			.isThrownBy(() -> this.template.execute(ending("k"), (lease) -> {
 				Thread.sleep(LONG.toMillis());
@@ -234,15 +246,13 @@ class LeaseLifeTests {
 
 	@Test
 	void listenerThatFailsDoesNotHarmOthers() {
-		this.template.close();
-		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"),
-				List.of(), new SimpleAsyncTaskExecutor("lock-renewal-"), (event) -> {
-					this.losses.add(event);
-					throw new IllegalStateException("listener");
-				});
+		useTemplate(this.time, (event) -> {
+			this.losses.add(event);
+			throw new IllegalStateException("listener");
+		});
 		LockLease one = this.template.acquire(ending("one"));
 		LockLease two = this.template.acquire(ending("two"));
-		await().until(() -> this.losses.size() == 2);
+		this.time.expectAfter(VALIDITY, () -> this.losses.size() == 2);
 		one.close();
 		two.close();
 	}
@@ -274,6 +284,7 @@ class LeaseLifeTests {
 
 	@Test
 	void shutdownGrantsNothingNewAndWaitsForBodies() throws InterruptedException {
+		useRealTime(new SimpleAsyncTaskExecutor("lock-renewal-"));
 		LockShutdown shutdown = new LockShutdown(this.template, Duration.ofMinutes(1));
 		shutdown.start();
 		CountDownLatch inBody = new CountDownLatch(1);
@@ -329,20 +340,22 @@ class LeaseLifeTests {
 	void leaseThatWasExtendedForAShortTimeIsRenewedInTime() {
 		LockLease lease = this.template.acquire("k");
 		lease.extend(TTL);
-		await().until(() -> this.backend.renewals.size() >= 3);
-		assertThat(lease.isValid()).isTrue();
+		this.time.expectAfter(RENEWAL_INTERVAL, () -> this.backend.renewals.size() == 2);
+		this.time.advance(TTL);
+		assertThat(lease.remaining()).isEqualTo(VALIDITY);
 		assertThat(this.losses).isEmpty();
 		lease.close();
 	}
 
-	@Test
-	void answerThatComesAfterTheDeadlineDoesNotMakeTheLeaseValidAgain() {
-		LockLease lease = this.template.acquire(LockRequest.of("k").withAutoRenew(false));
+	@ParameterizedTest
+	@CsvSource({ "PT1M, PT3.6S", "PT3.6S, PT1M" })
+	void answerThatComesAfterTheDeadlineDoesNotMakeTheLeaseValidAgain(Duration ttl, Duration extension) {
+		LockLease lease = this.template.acquire(ending("k").withTtl(ttl));
 		// The store has renewed, but the answer does not come
-		this.backend.afterRenewal = () -> await().until(() -> !lease.isValid());
-		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> lease.extend(Duration.ofMillis(300)));
-		await().during(Duration.ofMillis(200)).until(() -> !lease.isValid());
-		await().until(() -> this.losses.size() == 1);
+		this.backend.afterRenewal = () -> this.time.advance(VALIDITY);
+		assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> lease.extend(extension));
+		assertThat(lease.isValid()).isFalse();
+		assertThat(this.losses).hasSize(1);
 		lease.close();
 		assertThat(this.losses).hasSize(1);
 	}
@@ -390,11 +403,10 @@ class LeaseLifeTests {
 
 	@Test
 	void renewalThatWaitsForAThreadIsNotSentAfterTheRelease() {
-		this.template.close();
 		List<Runnable> waiting = new CopyOnWriteArrayList<>();
-		this.template = template(waiting::add);
+		useTemplate(waiting::add, this.losses::add);
 		LockLease lease = this.template.acquire(renewed("k"));
-		await().until(() -> !waiting.isEmpty());
+		this.time.expectAfter(RENEWAL_INTERVAL, () -> !waiting.isEmpty());
 		lease.close();
 		waiting.forEach(Runnable::run);
 		assertThat(this.backend.renewals).isEmpty();
@@ -403,24 +415,24 @@ class LeaseLifeTests {
 
 	@Test
 	void extensionIsSentAfterTheRenewalThatRuns() throws InterruptedException {
-		CountDownLatch answer = holdUpTheFirstRenewal();
+		this.backend.renewalAnswers = new CompletableFuture<>();
 		LockLease lease = this.template.acquire(renewed("k"));
-		await().until(() -> !this.backend.renewals.isEmpty());
+		this.time.expectAfter(RENEWAL_INTERVAL, () -> !this.backend.renewals.isEmpty());
 		Thread extending = new Thread(() -> lease.extend(LONG));
 		extending.start();
 		await().until(() -> waitsOrHasEnded(extending));
 		assertThat(this.backend.renewals).doesNotContain(LONG);
-		answer.countDown();
+		this.backend.renewalAnswers.complete(null);
 		extending.join();
-		assertThat(lease.remaining()).isGreaterThan(Duration.ofSeconds(30));
+		assertThat(lease.remaining()).isEqualTo(Duration.ofNanos(LockLine.validity(LONG)));
 		lease.close();
 	}
 
 	@Test
 	void extensionThatWaitsIsNotSentAfterTheRelease() throws InterruptedException {
-		CountDownLatch answer = holdUpTheFirstRenewal();
+		this.backend.renewalAnswers = new CompletableFuture<>();
 		LockLease lease = this.template.acquire(renewed("k"));
-		await().until(() -> !this.backend.renewals.isEmpty());
+		this.time.expectAfter(RENEWAL_INTERVAL, () -> !this.backend.renewals.isEmpty());
 		List<RuntimeException> failures = new CopyOnWriteArrayList<>();
 		Thread extending = new Thread(() -> {
 			try {
@@ -433,15 +445,15 @@ class LeaseLifeTests {
 		extending.start();
 		await().until(() -> waitsOrHasEnded(extending));
 		lease.close();
-		answer.countDown();
+		this.backend.renewalAnswers.complete(null);
 		extending.join();
 		assertThat(failures).singleElement().isInstanceOf(IllegalStateException.class);
 		assertThat(this.backend.renewals).doesNotContain(LONG);
 	}
 
+	/** Only real threads compete for processors. */
 	@Test
 	void deadlineIsNoticedThoughNoRenewalGetsAThreadAndAllProcessorsBurn() throws InterruptedException {
-		this.template.close();
 		ExecutorService blocked = Executors.newSingleThreadExecutor();
 		CountDownLatch end = new CountDownLatch(1);
 		blocked.execute(() -> awaitUninterruptibly(end));
@@ -456,8 +468,8 @@ class LeaseLifeTests {
 			thread.start();
 		}
 		try {
-			this.template = template(blocked);
-			LockLease lease = this.template.acquire(ending("k").withAutoRenew(true));
+			useRealTime(blocked);
+			LockLease lease = this.template.acquire(brief("k"));
 			await().until(() -> this.losses.size() == 1);
 			assertThat(lease.isValid()).isFalse();
 			assertThat(this.backend.renewals).isEmpty();
@@ -474,17 +486,15 @@ class LeaseLifeTests {
 	}
 
 	@Test
-	@Tag("slow")
 	void renewalsThatFailForHalfTheTtlDoNotEndTheLease() {
-		Duration ttl = Duration.ofSeconds(9);
-		LockLease lease = this.template.acquire(LockRequest.of("k").withTtl(ttl));
-		await().until(() -> !this.backend.renewals.isEmpty());
+		LockLease lease = this.template.acquire(renewed("k"));
 		this.backend.cutOff = true;
-		// From a third of the ttl on, renewals are tried, the last answer is 3 s old then
-		await().until(() -> lease.remaining().compareTo(ttl.dividedBy(3)) < 0);
+		Duration outage = RENEWAL_INTERVAL.plus(TTL.dividedBy(2));
+		this.time.advance(outage);
+		assertThat(lease.remaining()).isEqualTo(VALIDITY.minus(outage));
 		this.backend.cutOff = false;
-		await().until(() -> lease.remaining().compareTo(ttl.dividedBy(2)) > 0);
-		assertThat(lease.isValid()).isTrue();
+		this.time.advance(RETRY_PAUSE);
+		assertThat(lease.remaining()).isEqualTo(VALIDITY);
 		assertThat(this.losses).isEmpty();
 		lease.close();
 	}
@@ -497,22 +507,21 @@ class LeaseLifeTests {
 			};
 			throw new NoClassDefFoundError("a driver");
 		};
-		await().until(() -> this.backend.renewals.size() >= 2 && lease.remaining().compareTo(TTL.minusMillis(500)) > 0);
+		this.time.expectAfter(RENEWAL_INTERVAL.plus(RETRY_PAUSE), () -> this.backend.renewals.size() == 2);
+		assertThat(lease.remaining()).isEqualTo(VALIDITY);
 		lease.close();
 	}
 
 	@Test
 	void listenerThatThrowsAnErrorDoesNotEndTheWatch() {
-		this.template.close();
-		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"),
-				List.of(), new SimpleAsyncTaskExecutor("lock-renewal-"), (event) -> {
-					this.losses.add(event);
-					throw new AssertionError("listener");
-				});
+		useTemplate(this.time, (event) -> {
+			this.losses.add(event);
+			throw new AssertionError("listener");
+		});
 		LockLease one = this.template.acquire(ending("one"));
-		await().until(() -> this.losses.size() == 1);
+		this.time.expectAfter(VALIDITY, () -> this.losses.size() == 1);
 		LockLease two = this.template.acquire(ending("two"));
-		await().until(() -> this.losses.size() == 2);
+		this.time.expectAfter(VALIDITY, () -> this.losses.size() == 2);
 		one.close();
 		two.close();
 	}
@@ -538,20 +547,20 @@ class LeaseLifeTests {
 		assertThat(Thread.interrupted()).isTrue();
 	}
 
-	private LockTemplate template(Executor renewals) {
-		return new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"), List.of(),
-				renewals, this.losses::add);
+	private void useTemplate(Executor renewals, Consumer<LockLostEvent> listener) {
+		this.template.close();
+		this.template = this.time.template(this.backend, LongTtl.settings("app"), List.of(), renewals, listener);
 	}
 
-	/** The store has renewed, but its answer comes only when this is counted down. */
-	private CountDownLatch holdUpTheFirstRenewal() {
-		CountDownLatch answer = new CountDownLatch(1);
-		this.backend.afterRenewal = () -> {
-			this.backend.afterRenewal = () -> {
-			};
-			awaitUninterruptibly(answer);
-		};
-		return answer;
+	/** Give the template the real clock, timer and threads. The store's clock stays. */
+	private void useRealTime(Executor renewals) {
+		this.template.close();
+		this.template = new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"),
+				List.of(), renewals, this.losses::add);
+	}
+
+	private boolean hasLoss() {
+		return !this.losses.isEmpty();
 	}
 
 	private static boolean waitsOrHasEnded(Thread thread) {

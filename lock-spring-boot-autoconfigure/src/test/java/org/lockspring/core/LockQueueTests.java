@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -15,18 +16,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.backend.Acquisition;
 import org.lockspring.CurrentLock;
-import org.lockspring.backend.LockAttempt;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
-
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,22 +40,34 @@ class LockQueueTests {
 	/** Longer than a test waits, so that no caller leaves the queue by itself. */
 	private static final Duration LONG = Duration.ofMinutes(3);
 
+	private static final HandOverLimits GENEROUS = new HandOverLimits(true, 1000, LONG);
+
 	private static final LockRequest FENCED = LockRequest.of("k").withMode(LockMode.CORRECTNESS);
 
-	private final MemoryLockBackend store = new MemoryLockBackend();
+	private final LockstepTime time = new LockstepTime();
+
+	private final MemoryLockBackend store = this.time.store();
 
 	private final ControlledBackend backend = new ControlledBackend(this.store);
 
 	private final List<CheckedThread> threads = new ArrayList<>();
 
-	private LockTemplate template = template(new HandOverLimits(true, 1000, LONG));
+	private LockTemplate template = template(GENEROUS);
 
 	private LockTemplate template(HandOverLimits limits) {
-		LockSettings settings = new LockSettings("app", LongTtl.VALUE, LONG, Duration.ofHours(1), OnLoss.FLAG, limits,
-				OnUnavailable.FAIL);
-		return new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(),
+		return new LockTemplate(new LockBackends(this.backend, this.backend), settings(limits), List.of(),
 				new SimpleAsyncTaskExecutor(), (event) -> {
 				});
+	}
+
+	private static LockSettings settings(HandOverLimits limits) {
+		return new LockSettings("app", LongTtl.VALUE, LONG, Duration.ofHours(1), OnLoss.FLAG, limits,
+				OnUnavailable.FAIL);
+	}
+
+	private void useVirtualTime() {
+		this.template.close();
+		this.template = this.time.template(this.backend, settings(GENEROUS));
 	}
 
 	@AfterEach
@@ -110,6 +122,7 @@ class LockQueueTests {
 	@ParameterizedTest
 	@ValueSource(longs = { 0, 100 })
 	void lockIsNotBusyBecauseTheStoreDoesNotAnswer(long waitMillis) throws Exception {
+		useVirtualTime();
 		CountDownLatch answer = new CountDownLatch(1);
 		this.backend.onRequest = () -> {
 			assertThat(catchThrowable(answer::await)).isNull();
@@ -120,6 +133,8 @@ class LockQueueTests {
 		for (int i = 0; i < 5; i++) {
 			queue(() -> outcomes.add(catchThrowable(() -> this.template.execute(request, (lease) -> null))));
 		}
+		this.time.advance(Duration.ofSeconds(1));
+		assertThat(this.template.locks()).hasSize(5);
 		assertThat(outcomes).isEmpty();
 		answer.countDown();
 		await().until(() -> outcomes.size() == 5);
@@ -215,22 +230,18 @@ class LockQueueTests {
 
 	@Test
 	void answerThatComesAfterTheWaitTimeIsGivenBackBeforeTheTurnPassesOn() {
+		useVirtualTime();
 		this.backend.handOverAnswers = new CompletableFuture<>();
-		LockRequest impatient = FENCED.withWaitTime(Duration.ofMillis(300));
-		for (int round = 0; this.backend.handOvers.get() == 0; round++) {
-			assertThat(round).as("rounds without a hand-over").isLessThan(100);
-			LockLease held = this.template.acquire(FENCED);
-			Thread next = start(() -> assertThatExceptionOfType(LockNotAcquiredException.class)
-				.isThrownBy(() -> this.template.execute(impatient, (lease) -> null)));
-			await().pollInterval(Duration.ofMillis(1))
-				.until(() -> this.template.locks().size() == 2 || !next.isAlive());
-			// Without a hand-over, if the machine has stood still for the wait time
-			held.close();
-			await().until(() -> !next.isAlive());
-		}
+		Duration waitTime = Duration.ofMillis(300);
+		LockLease held = this.template.acquire(FENCED);
+		Future<?> next = this.time.start(() -> this.template.execute(FENCED.withWaitTime(waitTime), (lease) -> null));
+		held.close();
+		assertThat(this.backend.handOvers).hasValue(1);
+		this.time.expectAfter(waitTime, next::isDone);
+		assertThat(catchThrowable(next::get)).hasCauseInstanceOf(LockNotAcquiredException.class);
 		assertThat(this.template.isIdle()).isFalse();
 		this.backend.handOverAnswers.complete(null);
-		await().until(this.template::isIdle);
+		assertThat(this.template.isIdle()).isTrue();
 		assertThat(this.template.tryAcquire(FENCED.withWaitTime(Duration.ZERO))).hasValueSatisfying(LockLease::close);
 	}
 
@@ -274,42 +285,31 @@ class LockQueueTests {
 
 	@Test
 	void entryThatIsBeingRenewedIsNotHandedOver() {
-		CountDownLatch renewing = new CountDownLatch(1);
-		CountDownLatch answer = new CountDownLatch(1);
-		this.backend.afterRenewal = () -> {
-			this.backend.afterRenewal = () -> {
-			};
-			renewing.countDown();
-			await().until(() -> answer.getCount() == 0);
-		};
+		useVirtualTime();
+		this.backend.renewalAnswers = new CompletableFuture<>();
 		LockLease held = this.template.acquire(FENCED.withTtl(Duration.ofSeconds(3)));
-		AtomicInteger ran = new AtomicInteger();
-		queue(() -> this.template.execute(FENCED, (lease) -> ran.incrementAndGet()));
-		await().until(() -> renewing.getCount() == 0);
+		Future<?> next = this.time.start(() -> this.template.execute(FENCED, (lease) -> null));
+		this.time.expectAfter(Duration.ofSeconds(1), () -> !this.backend.renewals.isEmpty());
 		assertThat(held.isValid()).isTrue();
 		held.close();
-		await().until(() -> ran.get() == 1);
-		answer.countDown();
+		assertThat(next).succeedsWithin(Duration.ofMinutes(1));
+		this.backend.renewalAnswers.complete(null);
 		assertThat(this.backend.attempts).hasSize(2);
 		assertThat(this.backend.handOvers).hasValue(0);
 	}
 
 	@Test
 	void waiterThatGivesUpIsNotServed() {
+		useVirtualTime();
+		Duration waitTime = Duration.ofMillis(50);
 		LockLease held = this.template.acquire("k");
-		queue(() -> this.template.execute("k", (lease) -> null));
-		AtomicInteger gaveUp = new AtomicInteger();
-		start(() -> {
-			try {
-				this.template.acquire(LockRequest.of("k").withWaitTime(Duration.ofMillis(50)));
-			}
-			catch (LockNotAcquiredException ex) {
-				gaveUp.incrementAndGet();
-			}
-		});
-		await().until(() -> gaveUp.get() == 1);
+		Future<?> patient = this.time.start(() -> this.template.execute("k", (lease) -> null));
+		Future<?> impatient = this.time.start(() -> this.template.acquire(LockRequest.of("k").withWaitTime(waitTime)));
+		this.time.expectAfter(waitTime, impatient::isDone);
+		assertThat(catchThrowable(impatient::get)).hasCauseInstanceOf(LockNotAcquiredException.class);
 		held.close();
-		await().until(() -> this.backend.released.size() == 1);
+		assertThat(patient).succeedsWithin(Duration.ofMinutes(1));
+		assertThat(this.backend.released).hasSize(1);
 	}
 
 	@Test
@@ -332,11 +332,12 @@ class LockQueueTests {
 
 	@Test
 	void holderWhoseLeaseHasEndedDoesNotKeepItsOwnProcessOut() {
+		useVirtualTime();
 		LockLease lost = this.template
 			.acquire(LockRequest.of("k").withTtl(Duration.ofMillis(200)).withAutoRenew(false));
-		AtomicInteger ran = new AtomicInteger();
-		start(() -> this.template.execute("k", (lease) -> ran.incrementAndGet()));
-		await().until(() -> ran.get() == 1);
+		Future<String> next = this.time.start(() -> this.template.execute("k", (lease) -> "ran"));
+		this.time.expectAfter(lost.remaining(), next::isDone);
+		assertThat(next).succeedsWithin(Duration.ZERO).isEqualTo("ran");
 		assertThat(lost.isValid()).isFalse();
 		lost.close();
 	}

@@ -3,6 +3,7 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
@@ -23,9 +24,11 @@ import static org.awaitility.Awaitility.await;
 
 class LockRegistryTests {
 
-	private final MemoryLockBackend store = new MemoryLockBackend();
+	private final LockstepTime time = new LockstepTime();
 
-	private final LockTemplate template = new LockTemplate(this.store, LongTtl.settings("app"));
+	private final MemoryLockBackend store = this.time.store();
+
+	private final LockTemplate template = this.time.template(this.store, LongTtl.settings("app"));
 
 	private final LockRegistry registry = new LockRegistry(this.template, LockMode.EFFICIENCY);
 
@@ -95,13 +98,14 @@ class LockRegistryTests {
 		Lock lock = this.registry.obtain(LockRequest.of("leader").withTtl(ttl).withMaxHold(Duration.ofMillis(500)));
 		lock.lock();
 		LockLease lease = CurrentLock.lease("leader");
-		long start = System.nanoTime();
-		await().pollInSameThread().pollInterval(Duration.ofMillis(50)).until(() -> {
+		Duration validity = lease.remaining();
+		while (this.time.now() < 3 * ttl.toNanos()) {
+			this.time.advance(Duration.ofMillis(400));
 			assertThat(lock.tryLock()).isTrue();
 			lock.unlock();
 			assertThat(lease.isValid()).isTrue();
-			return System.nanoTime() - start > ttl.toNanos();
-		});
+		}
+		this.time.expectAfter(validity, () -> !lease.isValid());
 		lock.unlock();
 	}
 
@@ -135,7 +139,9 @@ class LockRegistryTests {
 	void tryLockWithTimeGivesUp() throws InterruptedException {
 		Lock lock = this.registry.obtain("k");
 		assertThat(elsewhere(lock::tryLock)).isTrue();
-		assertThat(lock.tryLock(50, TimeUnit.MILLISECONDS)).isFalse();
+		Future<Boolean> locked = this.time.start(() -> lock.tryLock(50, TimeUnit.MILLISECONDS));
+		this.time.expectAfter(Duration.ofMillis(50), locked::isDone);
+		assertThat(locked).succeedsWithin(Duration.ZERO).isEqualTo(false);
 		assertThat(lock.tryLock(-1, TimeUnit.SECONDS)).isFalse();
 	}
 

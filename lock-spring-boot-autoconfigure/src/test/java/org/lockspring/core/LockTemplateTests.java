@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -16,10 +17,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.backend.Acquisition;
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.backend.LockAttempt;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
@@ -27,8 +26,9 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
 import org.lockspring.memory.MemoryLockBackend;
-
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -42,14 +42,16 @@ import static org.awaitility.Awaitility.await;
 @ExtendWith(OutputCaptureExtension.class)
 class LockTemplateTests {
 
-	private final MemoryLockBackend store = new MemoryLockBackend();
+	private final LockstepTime time = new LockstepTime();
+
+	private final MemoryLockBackend store = this.time.store();
 
 	private final ControlledBackend backend = new ControlledBackend(this.store);
 
-	private final LockTemplate template = new LockTemplate(this.backend, new LockSettings("app"));
+	private final LockTemplate template = this.time.template(this.backend, new LockSettings("app"));
 
 	/** Another process. */
-	private final LockTemplate other = new LockTemplate(this.store, new LockSettings("app"));
+	private final LockTemplate other = this.time.template(this.store, new LockSettings("app"));
 
 	private final List<LockLease> leftOpen = new ArrayList<>();
 
@@ -103,9 +105,8 @@ class LockTemplateTests {
 		assertThat(isFree("k")).isTrue();
 	}
 
-	/** Ask for a lease that ends soon, and wait until an answer comes in time. */
 	private static LockRequest ending(Duration ttl) {
-		return LockRequest.of("k").withTtl(ttl).withAutoRenew(false).withWaitTime(Duration.ofSeconds(50));
+		return LockRequest.of("k").withTtl(ttl).withAutoRenew(false);
 	}
 
 	private LockLease elsewhere(LockRequest request) {
@@ -148,17 +149,22 @@ class LockTemplateTests {
 
 	@Test
 	void busyIsWaitedForWithinTheWaitTime() {
-		LockLease held = elsewhere(ending(Duration.ofMillis(300)));
-		this.template.execute(LockRequest.of("k").withWaitTime(Duration.ofSeconds(20)), (lease) -> null);
-		assertThat(held.isValid()).isFalse();
+		Duration ttl = Duration.ofMillis(300);
+		LockLease held = elsewhere(ending(ttl));
+		Future<Boolean> overlapped = this.time.start(() -> this.template
+			.execute(LockRequest.of("k").withWaitTime(Duration.ofSeconds(20)), (lease) -> held.isValid()));
+		this.time.advance(ttl);
+		assertThat(overlapped).succeedsWithin(Duration.ZERO).isEqualTo(false);
 	}
 
 	@Test
 	void waitEndsWithTheWaitTime() {
 		elsewhere(LockRequest.of("k"));
-		long start = System.nanoTime();
-		assertThat(this.template.tryAcquire(LockRequest.of("k").withWaitTime(Duration.ofMillis(500)))).isEmpty();
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(500));
+		Duration waitTime = Duration.ofMillis(500);
+		Future<Optional<LockLease>> lease = this.time
+			.start(() -> this.template.tryAcquire(LockRequest.of("k").withWaitTime(waitTime)));
+		this.time.expectAfter(waitTime, lease::isDone);
+		assertThat(lease).succeedsWithin(Duration.ZERO).isEqualTo(Optional.empty());
 	}
 
 	@Test
@@ -342,7 +348,7 @@ class LockTemplateTests {
 		LockRequest request = ending(Duration.ofMillis(50)).withMode(LockMode.CORRECTNESS);
 		assertThatExceptionOfType(LockOutcomeUnknownException.class)
 			.isThrownBy(() -> this.template.execute(request, (lease) -> {
-				await().until(() -> !lease.isValid());
+				this.time.expectAfter(lease.remaining(), () -> !lease.isValid());
 				return "done";
 			}));
 	}
@@ -456,11 +462,9 @@ class LockTemplateTests {
 	@Test
 	void minHoldKeepsTheLockAfterTheBody() {
 		Duration minHold = Duration.ofMillis(400);
-		long start = System.nanoTime();
 		this.template.execute(LockRequest.of("k").withTtl(Duration.ofSeconds(30)).withMinHold(minHold),
 				(lease) -> null);
-		elsewhere(LockRequest.of("k").withWaitTime(Duration.ofSeconds(10)));
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(minHold);
+		this.time.expectAfter(minHold, () -> isFree("k"));
 	}
 
 	@Test
@@ -534,13 +538,12 @@ class LockTemplateTests {
 
 	@Test
 	void grantThatComesAfterItsTtlIsGivenBackAndReported() {
-		LockTemplate late = new LockTemplate(new ControlledBackend(this.store) {
+		LockTemplate late = this.time.template(new ControlledBackend(this.store) {
 
 			@Override
 			public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
 				CompletionStage<Acquisition> answer = super.acquire(attempt);
-				long granted = System.nanoTime();
-				await().until(() -> System.nanoTime() - granted > attempt.ttl().toNanos());
+				LockTemplateTests.this.time.advance(Duration.ofNanos(LockLine.validity(attempt.ttl())));
 				return answer;
 			}
 
@@ -548,16 +551,19 @@ class LockTemplateTests {
 		assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(() -> late.acquire(LockRequest.of("k").withTtl(Duration.ofMillis(50))))
 			.withMessageContaining("came after its ttl");
+		assertThat(isFree("k")).isTrue();
 	}
 
 	@Test
 	void everyTryHasAnOwnerOfItsOwn() {
 		LockLease held = elsewhere(LockRequest.of("k"));
-		CompletableFuture<Void> waiting = CompletableFuture
-			.runAsync(() -> this.template.acquire(LockRequest.of("k").withWaitTime(Duration.ofMinutes(1))).close());
-		await().until(() -> this.backend.attempts.size() > 2);
+		Future<?> waiting = this.time.start(
+				() -> this.template.execute(LockRequest.of("k").withWaitTime(Duration.ofMinutes(1)), (lease) -> null));
+		this.time.advance(Duration.ofSeconds(1));
+		assertThat(this.backend.attempts).hasSizeGreaterThan(2);
 		held.close();
-		waiting.join();
+		this.time.advance(Duration.ofSeconds(1));
+		assertThat(waiting).succeedsWithin(Duration.ZERO);
 		assertThat(this.backend.attempts).extracting(LockAttempt::owner).doesNotHaveDuplicates();
 	}
 

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockHolder;
@@ -20,7 +20,6 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** A caller that waits for long is reported, with the holder, once a minute. */
 class LongWaitTests {
@@ -69,24 +68,31 @@ class LongWaitTests {
 	}
 
 	@Test
-	@Tag("slow")
 	@ExtendWith(OutputCaptureExtension.class)
-	void messageNamesTheWaitingThreadAndTheHolder(CapturedOutput output) throws InterruptedException {
-		MemoryLockBackend store = new MemoryLockBackend();
+	void messageNamesTheWaitingThreadAndTheHolder(CapturedOutput output) {
+		LockstepTime time = new LockstepTime();
+		MemoryLockBackend store = time.store();
 		LockRequest request = LockRequest.of("k").withWaitTime(Duration.ofMinutes(2));
-		try (LockTemplate holder = new LockTemplate(store, new LockSettings("app"));
-				LockTemplate other = new LockTemplate(store, new LockSettings("app"))) {
+		try (LockTemplate holder = time.template(store, new LockSettings("app"));
+				LockTemplate other = time.template(store, new LockSettings("app"))) {
 			LockLease held = holder.acquire("k");
-			Thread waiting = new Thread(() -> other.execute(request, (lease) -> null), "patient caller");
-			waiting.start();
-			await().until(() -> output.getOut().contains("has waited"));
+			Future<?> waiting = time.start(() -> {
+				Thread.currentThread().setName("patient caller");
+				return other.execute(request, (lease) -> null);
+			});
+			time.advance(Duration.ofSeconds(10).minusNanos(1));
+			assertThat(output.getOut()).doesNotContain("'patient caller'");
+			// The report comes with the next request for the lock
+			time.advance(Duration.ofSeconds(1));
 			held.close();
-			waiting.join();
+			time.advance(Duration.ofSeconds(1));
+			assertThat(waiting).succeedsWithin(Duration.ZERO);
 		}
+		// The age of the holder's entry comes from the wall clock
 		assertThat(output.getOut().lines().filter((line) -> line.contains("'patient caller'"))).singleElement()
 			.asString()
 			.containsPattern(
-					"WARN.*Thread 'patient caller' has waited for lock 'k' for 1\\d s: held by app@.* for 1\\d s, "
+					"WARN.*Thread 'patient caller' has waited for lock 'k' for 10 s: held by app@.* for \\d+ s, "
 							+ "ends in ");
 	}
 

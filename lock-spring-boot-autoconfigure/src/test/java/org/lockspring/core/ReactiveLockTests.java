@@ -28,16 +28,15 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.NonBlocking;
 import reactor.core.scheduler.Schedulers;
-
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -49,21 +48,32 @@ class ReactiveLockTests {
 
 	private static final Duration LONG = Duration.ofSeconds(30);
 
-	private final MemoryLockBackend store = new MemoryLockBackend();
+	private static final Duration VALIDITY = Duration.ofNanos(LockLine.validity(LongTtl.VALUE));
+
+	private final LockstepTime time = new LockstepTime();
+
+	private final MemoryLockBackend store = this.time.store();
 
 	private final ControlledBackend backend = new ControlledBackend(this.store);
 
 	private final List<LockLostEvent> losses = new CopyOnWriteArrayList<>();
 
-	private final LockTemplate template = template(OnUnavailable.FAIL);
+	private LockTemplate template = template(OnUnavailable.FAIL);
 
-	private final ReactiveLockTemplate reactive = new ReactiveLockTemplate(this.template);
+	private ReactiveLockTemplate reactive = new ReactiveLockTemplate(this.template);
 
 	private LockTemplate template(OnUnavailable onUnavailable) {
 		LockSettings settings = new LockSettings("app", LongTtl.VALUE, Duration.ZERO, Duration.ofHours(1), OnLoss.FLAG,
 				HandOverLimits.DEFAULT, onUnavailable);
 		return new LockTemplate(new LockBackends(this.backend, this.backend), settings, List.of(),
 				new SimpleAsyncTaskExecutor(), this.losses::add);
+	}
+
+	private void useVirtualTime() {
+		this.template.close();
+		this.template = this.time.template(this.backend, LongTtl.settings("app"), List.of(), this.time,
+				this.losses::add);
+		this.reactive = new ReactiveLockTemplate(this.template);
 	}
 
 	@AfterEach
@@ -213,15 +223,13 @@ class ReactiveLockTests {
 
 	@Test
 	void waiterInLineGivesUpInTime() {
+		useVirtualTime();
 		Disposable holder = hold("k");
 		List<Throwable> failures = new CopyOnWriteArrayList<>();
-		long start = System.nanoTime();
 		Disposable first = waiting("k", Duration.ofHours(1), failures::add);
 		Disposable second = waiting("k", Duration.ofMillis(200), failures::add);
-		await().until(() -> failures.size() == 1);
-		assertThat(failures.get(0)).isInstanceOf(LockNotAcquiredException.class);
-		assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofMillis(200));
-		assertThat(second.isDisposed()).isTrue();
+		this.time.expectAfter(Duration.ofMillis(200), second::isDisposed);
+		assertThat(failures).singleElement().isInstanceOf(LockNotAcquiredException.class);
 		first.dispose();
 		holder.dispose();
 	}
@@ -380,31 +388,26 @@ class ReactiveLockTests {
 
 	@Test
 	void lossCancelsTheChainInCorrectness() {
+		useVirtualTime();
 		AtomicBoolean cancelled = new AtomicBoolean();
-		LockRequest request = LockRequest.of("k")
-			.withMode(LockMode.CORRECTNESS)
-			.withTtl(Duration.ofMillis(200))
-			.withAutoRenew(false)
-			.withWaitTime(LONG);
-		assertThatThrownBy(
-				() -> this.reactive.execute(request, (lease) -> Mono.never().doOnCancel(() -> cancelled.set(true)))
-					.doOnError((ex) -> assertThat(Thread.currentThread().getName()).doesNotStartWith("lock-timer"))
-					.block(LONG))
+		CompletableFuture<Object> chain = this.reactive
+			.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS).withAutoRenew(false),
+					(lease) -> Mono.never().doOnCancel(() -> cancelled.set(true)))
+			.toFuture();
+		this.time.expectAfter(VALIDITY, cancelled::get);
+		assertThatThrownBy(() -> chain.getNow(null)).cause()
 			.isInstanceOf(LockOutcomeUnknownException.class)
 			.satisfies((ex) -> assertThat(ex.getSuppressed()).noneMatch((other) -> other instanceof LockLostException));
-		await().untilTrue(cancelled);
-		await().until(() -> this.losses.size() == 1);
+		assertThat(this.losses).hasSize(1);
 	}
 
 	@Test
 	void lossLetsTheChainGoOnInEfficiency(CapturedOutput output) {
-		LockRequest request = LockRequest.of("lost chain")
-			.withTtl(Duration.ofMillis(100))
-			.withAutoRenew(false)
-			.withWaitTime(LONG);
+		useVirtualTime();
+		LockRequest request = LockRequest.of("lost chain").withAutoRenew(false);
 		Sinks.One<String> body = Sinks.one();
 		CompletableFuture<String> chain = this.reactive.execute(request, (lease) -> body.asMono()).toFuture();
-		await().until(() -> this.losses.size() == 1);
+		this.time.expectAfter(VALIDITY, () -> this.losses.size() == 1);
 		assertThat(chain).isNotDone();
 		body.tryEmitValue("value");
 		assertThat(chain).succeedsWithin(Duration.ofSeconds(10)).isEqualTo("value");
