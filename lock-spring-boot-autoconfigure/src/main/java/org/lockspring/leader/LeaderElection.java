@@ -62,6 +62,8 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 
 	private final ApplicationEventPublisher events;
 
+	private final LeaderTimer timer;
+
 	/** The wait for the leadership; {@code null} unless the election runs. */
 	private volatile @Nullable InterruptibleWork campaign;
 
@@ -86,6 +88,10 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	 * {@link LeadershipRevokedEvent}
 	 */
 	public LeaderElection(LockRequest request, LockTemplate template, ApplicationEventPublisher events) {
+		this(request, template, events, LeaderTimer.SYSTEM);
+	}
+
+	LeaderElection(LockRequest request, LockTemplate template, ApplicationEventPublisher events, LeaderTimer timer) {
 		this.name = request.key();
 		String key = "leader:" + this.name;
 		this.request = LockRequest.of(key)
@@ -96,6 +102,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 			.withMaxHold(LockRequest.NO_MAX_HOLD);
 		this.template = template;
 		this.events = events;
+		this.timer = timer;
 	}
 
 	/**
@@ -261,7 +268,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 		this.failing = true;
 		try {
 			campaign.run(() -> {
-				Thread.sleep(PAUSE_AFTER_FAILURE.toMillis());
+				this.timer.sleep(PAUSE_AFTER_FAILURE);
 				return true;
 			});
 		}
@@ -271,7 +278,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	}
 
 	private void lead(ManagedLease lease, InterruptibleWork campaign) {
-		Leadership granted = Leadership.begin(lease);
+		Leadership granted = Leadership.begin(lease, this.timer);
 		this.leadership = granted;
 		if (campaign.isEnded()) {
 			granted.end();

@@ -1,7 +1,6 @@
 package org.lockspring.leader;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 import org.lockspring.core.ManagedLease;
 
@@ -14,6 +13,8 @@ final class Leadership {
 
 	private final ManagedLease lease;
 
+	private final LeaderTimer timer;
+
 	private final InterruptibleWork work = new InterruptibleWork();
 
 	private final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -25,13 +26,14 @@ final class Leadership {
 	 */
 	private volatile long margin;
 
-	private Leadership(ManagedLease lease) {
+	private Leadership(ManagedLease lease, LeaderTimer timer) {
 		this.lease = lease;
+		this.timer = timer;
 	}
 
 	/** Begin to lead as the holder of a lease. */
-	static Leadership begin(ManagedLease lease) {
-		Leadership leadership = new Leadership(lease);
+	static Leadership begin(ManagedLease lease, LeaderTimer timer) {
+		Leadership leadership = new Leadership(lease, timer);
 		var unused = lease.loss().thenRun(leadership::end);
 		leadership.watch();
 		return leadership;
@@ -45,8 +47,7 @@ final class Leadership {
 			end();
 		}
 		else if (!this.end.isDone()) {
-			CompletableFuture.delayedExecutor(remaining - currentMargin, TimeUnit.NANOSECONDS, Runnable::run)
-				.execute(this::watch);
+			this.timer.schedule(remaining - currentMargin, this::watch);
 		}
 	}
 

@@ -28,7 +28,7 @@ final class Candidate implements AutoCloseable {
 
 	private final LeaderElection election;
 
-	Candidate(LockBackend backend, String name, Duration ttl) {
+	private Candidate(LockBackend backend, String name, Duration ttl) {
 		// Leaders do not care how long other locks are renewed
 		LockTemplate template = new LockTemplate(backend, new LockSettings("app", Duration.ofMillis(100), Duration.ZERO,
 				Duration.ofMillis(100), OnLoss.FLAG, HandOverLimits.DEFAULT, OnUnavailable.FAIL));

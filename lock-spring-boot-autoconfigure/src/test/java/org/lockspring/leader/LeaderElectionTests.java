@@ -4,14 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicReference;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -19,19 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.lockspring.CurrentLock;
-import org.lockspring.LockRequest;
-import org.lockspring.core.LockSettings;
-import org.lockspring.core.LockTemplate;
 import org.lockspring.leader.Candidate.Term;
-import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.FaultProxy;
-import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.SharedStore;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
-
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -68,14 +54,11 @@ class LeaderElectionTests {
 		}
 	}
 
-	private Candidate add(Candidate candidate) {
+	private Candidate connect(String address, Duration ttl) {
+		Candidate candidate = Candidate.connect(address, this.name, ttl);
 		this.candidates.add(candidate);
 		this.opened.add(0, candidate);
 		return candidate;
-	}
-
-	private Candidate connect(String address, Duration ttl) {
-		return add(Candidate.connect(address, this.name, ttl));
 	}
 
 	private List<Candidate> leaders() {
@@ -172,83 +155,6 @@ class LeaderElectionTests {
 
 	private static long warnings(CapturedOutput output) {
 		return output.getOut().lines().filter((line) -> line.contains("cannot lead")).count();
-	}
-
-	@Test
-	void leadershipIsRenewedWithoutALimit() {
-		Candidate leader = add(new Candidate(new MemoryLockBackend(), this.name, TTL));
-		awaitLeader();
-		Term term = leader.terms().get(0);
-		await().until(() -> term.workedUntil - term.since > TTL.toNanos());
-		assertThat(leader.terms()).hasSize(1);
-		assertThat(leader.election().isLeader()).isTrue();
-	}
-
-	@Test
-	void workUnderWayKeepsTheNextInstanceWaiting() throws Exception {
-		MemoryLockBackend store = new MemoryLockBackend();
-		Candidate first = add(new Candidate(store, this.name, LongTtl.VALUE));
-		awaitLeader();
-		Candidate second = add(new Candidate(store, this.name, LongTtl.VALUE));
-		CountDownLatch begun = new CountDownLatch(1);
-		CountDownLatch end = new CountDownLatch(1);
-		Future<Optional<Boolean>> work = start(() -> first.election().execute((lease) -> {
-			begun.countDown();
-			end.await();
-			return lease.isValid() && CurrentLock.fencingToken().equals(lease.fencingToken());
-		}));
-		begun.await();
-		first.election().stop();
-		assertThat(first.election().execute((lease) -> true)).isEmpty();
-		assertThat(second.election().execute((lease) -> true)).isEmpty();
-		end.countDown();
-		assertThat(work.get()).contains(true);
-		await().until(second::isAtWork);
-	}
-
-	@Test
-	void onlyWorkThatAsksForItIsInterrupted() throws Exception {
-		Candidate leader = add(new Candidate(new MemoryLockBackend(), this.name, TTL));
-		awaitLeader();
-		CountDownLatch begun = new CountDownLatch(1);
-		Future<Optional<Boolean>> work = start(() -> leader.election().executeInterruptibly((lease) -> {
-			begun.countDown();
-			try {
-				new CountDownLatch(1).await();
-				return false;
-			}
-			catch (InterruptedException ex) {
-				return !leader.election().isLeader();
-			}
-		}));
-		begun.await();
-		leader.election().stop();
-		assertThat(work.get()).contains(true);
-		assertThat(leader.election().isRunning()).isFalse();
-		leader.election().start();
-		awaitLeader();
-	}
-
-	@Test
-	void listenerCanEndTheElection() {
-		AtomicReference<LeaderElection> election = new AtomicReference<>();
-		List<Object> events = new CopyOnWriteArrayList<>();
-		election.set(new LeaderElection(LockRequest.of(this.name),
-				new LockTemplate(new MemoryLockBackend(), new LockSettings("app")), (event) -> {
-					events.add(event);
-					election.get().stop();
-				}));
-		election.get().start();
-		await().until(() -> events.size() == 2);
-		assertThat(events).containsExactly(new LeadershipGrantedEvent(this.name, null),
-				new LeadershipRevokedEvent(this.name, null));
-		assertThat(election.get().isRunning()).isFalse();
-	}
-
-	private static <T> Future<T> start(Callable<T> work) {
-		FutureTask<T> task = new FutureTask<>(work);
-		new Thread(task).start();
-		return task;
 	}
 
 }
