@@ -48,6 +48,9 @@ class LockLine {
 	/** Signals may be lost, so a caller that relies on them still asks sometimes. */
 	private static final long MAX_PAUSE_WITH_SIGNALS = Duration.ofMillis(800).toNanos();
 
+	/** Without it, failing renewals would follow each other ever faster near the end. */
+	private static final long MIN_RENEWAL_PAUSE = Duration.ofMillis(1).toNanos();
+
 	/** How much longer than minHold the store keeps an entry that nobody releases. */
 	private static final Duration KEPT_MARGIN = Duration.ofMillis(100);
 
@@ -566,7 +569,7 @@ class LockLine {
 	/** Renew after a pause, and in any case before the lease ends. */
 	private void renewAgainAfter(long pause) {
 		long left = Objects.requireNonNull(this.hold).remaining(this.now);
-		this.renewBy = this.now + Math.min(pause, left / 2);
+		this.renewBy = this.now + Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE));
 		this.renewFrom = this.renewBy;
 	}
 

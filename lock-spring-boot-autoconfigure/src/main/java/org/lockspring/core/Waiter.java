@@ -140,7 +140,10 @@ final class Waiter implements LockLines.Waiting {
 	}
 
 	private void releaseUnused() {
-		this.engine.scheduler().execute(Objects.requireNonNull(this.lease)::drop);
+		HeldLease granted = Objects.requireNonNull(this.lease);
+		this.engine.scheduler().execute(() -> {
+			var unused = granted.drop();
+		});
 	}
 
 	/** Return the lease; {@code null} unless the lock was granted. */

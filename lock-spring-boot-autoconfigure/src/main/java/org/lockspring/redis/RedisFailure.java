@@ -22,7 +22,8 @@ enum RedisFailure {
 	NO_LOGIN("NOAUTH|WRONGPASS", "Set spring.data.redis.username and spring.data.redis.password"),
 
 	WRONG_TYPE("WRONGTYPE",
-			"Something else uses this key. Set lock.namespace to a prefix of its own, or remove the key"),
+			"Something else uses this key. Set lock.namespace to a prefix of its own, or remove the key. "
+					+ "If the fence counter is unusable, remove the key with the suffix ':fence'"),
 
 	NO_SCRIPTS("unknown command ['`]?(?:EVAL|EVALSHA)",
 			"This server does not allow scripts, which locks require. Allow EVAL and EVALSHA"),

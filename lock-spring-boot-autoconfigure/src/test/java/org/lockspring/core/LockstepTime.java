@@ -58,13 +58,9 @@ public final class LockstepTime extends VirtualTime {
 		super.advance(duration);
 	}
 
-	/**
-	 * Every timer takes some time. A failed renewal is retried after half of the lease's
-	 * remaining time, so the clock would otherwise never reach the deadline.
-	 */
 	@Override
 	public synchronized Future<?> schedule(long delay, Runnable task) {
-		return super.schedule(Math.max(1, delay), () -> {
+		return super.schedule(delay, () -> {
 			task.run();
 			settle();
 		});

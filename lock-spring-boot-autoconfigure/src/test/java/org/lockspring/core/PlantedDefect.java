@@ -75,7 +75,7 @@ enum PlantedDefect {
 	RELEASE_OF_AN_OLD_ENTRY_COUNTS_AS_BUSY(LockLine.class,
 			"if (!this.repeated && (this.releasing || hasSentRelease())) {", "if (false) {"),
 
-	NEXT_RENEWAL_COMES_AFTER_THE_END(LockLine.class, "Math.min(pause, left / 2)", "pause"),
+	NEXT_RENEWAL_COMES_AFTER_THE_END(LockLine.class, "Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE))", "pause"),
 
 	MAX_HOLD_IS_REPORTED_AGAIN(LockLine.class, "if (this.renewUntil > 0) {", "if (true) {"),
 

@@ -19,6 +19,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 /** The client of one process, which reaches the store over the simulated network. */
 record SimulatedBackend(LockSimulation simulation, SimulatedProcess process) implements LockBackend {
 
+	@SuppressWarnings("StaticAssignmentOfThrowable") // stack traces slow the runs down
 	private static final LockUnavailableException NO_ANSWER = new LockUnavailableException("No answer", null, true);
 
 	@Override

@@ -59,7 +59,7 @@ class RedisEventLoopTests {
 				System.out.println("DONE");
 			}
 			catch (RuntimeException ex) {
-				ex.printStackTrace();
+				System.out.println("FAILED " + ex);
 			}
 			System.exit(0);
 		}
