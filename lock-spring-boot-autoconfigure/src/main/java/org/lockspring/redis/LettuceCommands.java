@@ -86,7 +86,8 @@ final class LettuceCommands extends LockCommands {
 	/** The factory may connect or send a PING, which its own event loop cannot await. */
 	@Override
 	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
-		return isOpen(this.shared) ? command.get() : CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get);
+		return isOpen(this.shared) ? command.get()
+				: CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get);
 	}
 
 	private static boolean isOpen(@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands) {
