@@ -3,9 +3,6 @@ package org.lockspring.core;
 import java.util.List;
 import java.util.function.Consumer;
 
-import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
-
 /**
  * What the callers and the leases of one template share.
  *
@@ -14,10 +11,5 @@ import org.lockspring.LockUnavailableException;
  */
 record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
 		Consumer<LockLostEvent> losses, UnusedTokens unusedTokens) {
-
-	static LockUnavailableException shuttingDown(LockRequest request) {
-		return new LockUnavailableException(
-				"Lock " + request.description() + " is not acquired: the application is shutting down", null, false);
-	}
 
 }

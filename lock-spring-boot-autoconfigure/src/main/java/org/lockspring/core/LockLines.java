@@ -24,6 +24,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
 import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
@@ -521,7 +522,15 @@ final class LockLines implements AutoCloseable {
 			waiting.addAll(line.waiting());
 			return line;
 		}));
-		waiting.forEach((caller) -> cancel((Waiting) caller));
+		for (LockLine.Caller caller : waiting) {
+			((Waiting) caller).refuse(shuttingDown(caller.request()), null);
+			cancel((Waiting) caller);
+		}
+	}
+
+	static LockUnavailableException shuttingDown(LockRequest request) {
+		return new LockUnavailableException(
+				"Lock " + request.description() + " is not acquired: the application is shutting down", null, false);
 	}
 
 	/** Lets a line handle one event. */
@@ -569,7 +578,7 @@ final class LockLines implements AutoCloseable {
 		void grant();
 
 		/**
-		 * Refuse the caller.
+		 * Refuse the caller, unless it has been answered.
 		 * @param failure {@code null} if the lock is busy, or the caller was cancelled
 		 */
 		void refuse(@Nullable Throwable failure, @Nullable LockHolder holder);

@@ -53,6 +53,9 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 * all tokens, only the completion does
 	 */
 	public <T> Flux<T> executeAll(Collection<String> resources, Supplier<? extends Publisher<T>> chain) {
+		if (resources.isEmpty()) {
+			return Flux.deferContextual((context) -> ReactiveLeases.of(context).with(chain));
+		}
 		return Flux.deferContextual((context) -> {
 			LockedSection section = ReactiveLeases.of(context)
 				.with(() -> this.locks.open(context.getOrDefault(FencingTokenHeader.NAME, null), resources));

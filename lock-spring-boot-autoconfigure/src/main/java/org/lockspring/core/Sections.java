@@ -124,7 +124,7 @@ final class Sections {
 	void prepare(LockRequest request) {
 		requireOpen(request);
 		if (!this.granting && CurrentLock.leases().isEmpty()) {
-			throw LockEngine.shuttingDown(request);
+			throw LockLines.shuttingDown(request);
 		}
 		this.engine.participants().forEach((participant) -> participant.acquiring(request));
 	}
@@ -204,7 +204,7 @@ final class Sections {
 
 	private void requireOpen(LockRequest request) {
 		if (this.ended) {
-			throw LockEngine.shuttingDown(request);
+			throw LockLines.shuttingDown(request);
 		}
 	}
 

@@ -119,9 +119,12 @@ final class Waiter implements LockLines.Waiting {
 
 	@Override
 	public void refuse(@Nullable Throwable failure, @Nullable LockHolder holder) {
+		if (!isWaiting()) {
+			return;
+		}
 		boolean cutShort = failure == null && this.engine.lines().isClosed()
 				&& this.engine.scheduler().now() < this.deadline;
-		this.failure = cutShort ? LockEngine.shuttingDown(this.request) : failure;
+		this.failure = cutShort ? LockLines.shuttingDown(this.request) : failure;
 		this.holder = holder;
 		if (this.state.compareAndSet(State.WAITING, State.REFUSED)) {
 			this.listener.accept(this);

@@ -4,6 +4,7 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -11,6 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -67,6 +70,26 @@ class TemplateCloseTests {
 		template.close();
 		work.complete("done");
 		assertThat(result).succeedsWithin(Duration.ofMinutes(1)).isEqualTo("done");
+		assertThat(this.store.findAll("", 1)).isEmpty();
+	}
+
+	@Test
+	void callerWhoseOnlyAttemptIsUnderWayIsNotToldThatTheLockIsBusy() {
+		CompletableFuture<Void> network = new CompletableFuture<>();
+		LockTemplate template = this.time.template(new ControlledBackend(this.store) {
+
+			@Override
+			public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
+				return network.thenCompose((open) -> super.acquire(attempt));
+			}
+
+		}, LongTtl.settings("app"));
+		CompletableFuture<String> trying = new ReactiveLockTemplate(template)
+			.tryExecute(LockRequest.of("k"), (lease) -> Mono.just("ran"))
+			.toFuture();
+		template.close();
+		assertThat(trying).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining("shutting down");
+		network.complete(null);
 		assertThat(this.store.findAll("", 1)).isEmpty();
 	}
 

@@ -3,6 +3,7 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
@@ -50,7 +51,8 @@ class RedisEventLoopTests {
 		public static void main(String[] args) {
 			BlockHound.install((builder) -> builder.blockingMethodCallback((method) -> {
 				Throwable stack = new Throwable();
-				if (!phase.equals("warm-up") && Stream.of(stack.getStackTrace()).anyMatch(Program::isOurs)) {
+				if (!phase.equals("warm-up") && Stream.of(stack.getStackTrace()).anyMatch(Program::isOurs)
+						&& Stream.of(stack.getStackTrace()).noneMatch(Program::isBriefLock)) {
 					System.out.println("BLOCKED " + phase + " " + method + List.of(stack.getStackTrace()));
 				}
 			}));
@@ -62,6 +64,13 @@ class RedisEventLoopTests {
 				System.out.println("FAILED " + ex);
 			}
 			System.exit(0);
+		}
+
+		/**
+		 * The queues of the JDK and of Lettuce have such locks, and do no I/O in them.
+		 */
+		private static boolean isBriefLock(StackTraceElement frame) {
+			return frame.getClassName().equals(ReentrantLock.class.getName()) && frame.getMethodName().equals("lock");
 		}
 
 		private static boolean isOurs(StackTraceElement frame) {
