@@ -86,8 +86,8 @@ final class LettuceCommands extends LockCommands {
 	/** The factory may connect or send a PING, which its own event loop cannot await. */
 	@Override
 	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
-		return isOpen(this.shared) ? command.get()
-				: CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get);
+		boolean mayBlock = this.reusable ? !isOpen(this.shared) : this.connectionFactory.getValidateConnection();
+		return mayBlock ? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get) : command.get();
 	}
 
 	private static boolean isOpen(@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands) {
@@ -118,6 +118,10 @@ final class LettuceCommands extends LockCommands {
 	 */
 	@Override
 	void failed(Throwable failure) {
+		if (RedisFailure.UNKNOWN_SCRIPT.isIn(failure)) {
+			// The script's text must follow on this connection, before later commands
+			return;
+		}
 		this.shared = null;
 		long last = this.reconnectedAt.get();
 		long now = System.nanoTime();
