@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.FencingTokenHeader;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
@@ -168,6 +169,42 @@ class OpenReactiveTransactionTests {
 				.or(deposit(LockRequest.of("other"))))::block)
 			.withMessageContaining("concurrent branch");
 		assertThat(this.database.amount(this.key)).isZero();
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void branchesAndTransactionsWithOverlappingKeysLoseNoDeposit(LockMode mode) {
+		start();
+		LockRequest shared = this.request.withMode(mode).withWaitTime(LongTtl.VALUE);
+		List<LockRequest> both = List.of(shared, shared.withKey("other"));
+		Mono<Void> branches = Flux.just(both, List.of(both.get(1), shared), both)
+			.flatMap((requests) -> this.locks.executeAll(requests, (lease) -> deposit()))
+			.then(deposit(shared));
+		Flux.range(0, 10).flatMap((i) -> transaction(branches)).blockLast();
+		assertThat(this.database.amount(this.key)).isEqualTo(40);
+	}
+
+	@Test
+	void transactionKeepsAllLocksOfACallOrNone() {
+		start();
+		LockTemplate template = this.context.getBean(LockTemplate.class);
+		LockRequest last = this.request.withKey("~last");
+		Mono<Void> call = this.locks.executeAll(List.of(this.request, last), (lease) -> deposit()).then();
+		Mono<Integer> held = Mono.fromSupplier(() -> template.locks().size());
+		try (LockLease busy = template.acquireDetached(last)) {
+			assertThat(transaction(call.onErrorComplete(LockNotAcquiredException.class).then(held)).block()).isOne();
+		}
+		assertThat(transaction(call.then(held)).block()).isEqualTo(2);
+		assertThat(this.database.amount(this.key)).isOne();
+	}
+
+	@Test
+	void lostCounterOfALaterKeyIsHealedWhileTheTransactionKeepsTheFirst() {
+		start("lock.fencing.heal=true");
+		insertClaim();
+		transaction(this.locks.executeAll(List.of(this.request.withKey("!first"), this.request), (lease) -> deposit())
+			.then()).block();
+		assertThat(this.database.amount(this.key)).isOne();
 	}
 
 	@Test
