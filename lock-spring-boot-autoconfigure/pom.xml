@@ -447,6 +447,12 @@
 											<path>${project.basedir}/../target/releases/b94f3d8.jar</path>
 										</file>
 									</oldVersion>
+									<parameter>
+										<excludes>
+											<!-- Records in interfaces are always public, but their outer class is package-private -->
+											<exclude>org.lockspring.core.LockLine$*</exclude>
+										</excludes>
+									</parameter>
 								</configuration>
 							</execution>
 							<execution>
