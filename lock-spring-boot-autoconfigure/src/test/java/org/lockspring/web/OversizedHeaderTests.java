@@ -116,7 +116,7 @@ class OversizedHeaderTests {
 		assertThat(output.getOut()).containsOnlyOnce(CAUSE);
 	}
 
-	private enum Client {
+	enum Client {
 
 		REST_CLIENT(HttpClientErrorException.BadRequest.class) {
 			@Override
