@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * What the callers and the leases of one template share.
+ * The parts that the callers and the leases of one template share.
  *
  * @param participants take part in the life of each lease, in this order
  * @param losses notified of every lease that is lost

@@ -608,7 +608,7 @@ final class LockLines implements AutoCloseable {
 	}
 
 	/**
-	 * What has followed when a holder left.
+	 * The result of leaving a lock.
 	 *
 	 * @param late whether the lease had ended before
 	 * @param handedOver whether the next caller of this process gets the entry

@@ -64,7 +64,7 @@ record SectionRequest(List<LockRequest> requests, Use use, boolean separateWaitT
 		return complete;
 	}
 
-	/** What the caller does with its leases. */
+	/** The way in which the caller uses its leases. */
 	enum Use {
 
 		/**
