@@ -15,7 +15,7 @@ import org.testcontainers.DockerClientFactory;
 
 /**
  * Skips tests whose {@linkplain UsesServer servers} this machine does not have, or has
- * only in an older version.
+ * only in an older version. In CI, a missing server fails them.
  */
 final class ServerCondition implements ExecutionCondition {
 
@@ -37,6 +37,9 @@ final class ServerCondition implements ExecutionCondition {
 		String[] nameAndVersion = server.split(" ");
 		String name = nameAndVersion[0];
 		if (!isAvailable(name)) {
+			if (Boolean.parseBoolean(System.getenv("CI")) && !name.endsWith("-container")) {
+				throw new IllegalStateException("CI has not installed " + name);
+			}
 			return "this machine has no " + name;
 		}
 		if (nameAndVersion.length == 1) {
@@ -48,6 +51,10 @@ final class ServerCondition implements ExecutionCondition {
 	}
 
 	private static boolean isAvailable(String name) {
+		return InstalledServer.named(name).map(InstalledServer::isAvailable).orElseGet(() -> isOtherAvailable(name));
+	}
+
+	private static boolean isOtherAvailable(String name) {
 		return switch (name) {
 			case "mariadb" -> MariaDbServer.isAvailable();
 			case "etcd" -> EtcdServer.isAvailable();

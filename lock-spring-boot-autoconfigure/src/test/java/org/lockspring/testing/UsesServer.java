@@ -25,8 +25,8 @@ public @interface UsesServer {
 	/**
 	 * The servers: {@code redis}, {@code postgresql}, {@code mariadb}, {@code h2},
 	 * {@code etcd}, {@code zookeeper}, or one of these in a container, for example
-	 * {@code redis-container}. The oldest version that the tests work with may follow:
-	 * {@code redis 7.0}.
+	 * {@code redis-container}, or an {@link InstalledServer}. The oldest version that the
+	 * tests work with may follow: {@code redis 7.0}.
 	 */
 	String[] value();
 
