@@ -277,7 +277,7 @@ class ArchitectureTests {
 			.layer("root")
 			.definedBy(ROOT);
 		for (Set<String> names : List.of(
-				Set.of("fencing", "backend", "core", "leader", "once", "assumption", AUTOCONFIGURE), LIBRARIES,
+				Set.of("fencing", "backend", "sql", "core", "leader", "once", "assumption", AUTOCONFIGURE), LIBRARIES,
 				ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
@@ -286,8 +286,9 @@ class ArchitectureTests {
 		layers = layers.whereLayer("fencing").mayNotAccessAnyLayer();
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
+		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing");
 		for (String library : LIBRARIES) {
-			layers = layers.whereLayer(library).mayOnlyAccessLayers("backend", "root", "fencing");
+			layers = layers.whereLayer(library).mayOnlyAccessLayers("backend", "sql", "root", "fencing");
 		}
 		// No backend: its library may be absent at run time
 		layers = layers.whereLayer("core").mayOnlyAccessLayers("backend", "root", "fencing");
@@ -300,6 +301,9 @@ class ArchitectureTests {
 			if (entrance.equals("jpa")) {
 				below.add("backend"); // it takes part in the transactions that a backend
 										// begins
+			}
+			if (entrance.equals("r2dbc")) {
+				below.add("sql");
 			}
 			layers = layers.whereLayer(entrance).mayOnlyAccessLayers(below.toArray(String[]::new));
 		}

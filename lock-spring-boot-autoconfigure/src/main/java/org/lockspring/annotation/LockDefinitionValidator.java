@@ -165,6 +165,15 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	}
 
 	/**
+	 * Return the methods whose work is done once. Creates no bean.
+	 * @return the names of the methods
+	 * @throws org.lockspring.InvalidLockDefinitionException if a definition cannot work
+	 */
+	public List<String> onceMethods() {
+		return methods().filter(LockedMethod::isOnce).map(LockedMethod::toString).distinct().sorted().toList();
+	}
+
+	/**
 	 * Check the methods of a mode whose locks end when the method returns.
 	 * @param mode the mode
 	 * @param check receives each method, and the class that it is called on

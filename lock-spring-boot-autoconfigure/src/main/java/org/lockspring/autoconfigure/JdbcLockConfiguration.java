@@ -1,9 +1,12 @@
 package org.lockspring.autoconfigure;
 
+import java.util.function.UnaryOperator;
+
 import javax.sql.DataSource;
 
 import org.lockspring.backend.LockBackend;
 import org.lockspring.jdbc.JdbcLockBackend;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
@@ -37,7 +40,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
 @Conditional({ JdbcLockConfiguration.OnLockDataSource.class, JdbcLockConfiguration.OnJdbcBackend.class })
 @EnableConfigurationProperties(JdbcLockConfiguration.SchemaProperties.class)
-@Import(DatabaseInitializationDependencyConfigurer.class)
+@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
 class JdbcLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -45,32 +48,28 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 	@DependsOnDatabaseInitialization
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
-			ObjectProvider<DataSourcePoolMetadataProvider> pools) {
+			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
 		LockPools derived = new LockPools(new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()),
 				jdbc.timeout());
-		return (marked != null) ? new JdbcLockBackend(marked, jdbc.retention(), jdbc.timeout())
-				: new JdbcLockBackend(dataSource.getObject(), derived, jdbc.retention(), jdbc.timeout());
+		return (marked != null)
+				? new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout())
+				: new JdbcLockBackend(dataSource.getObject(), tables, derived, jdbc.retention(), jdbc.timeout());
 	}
 
 	@Bean
 	@ConditionalOnMissingBean
 	LockDataSourceScriptDatabaseInitializer distributedLockDataSourceScriptDatabaseInitializer(
 			ObjectProvider<DataSource> dataSource, @LockDataSource ObjectProvider<DataSource> lockDataSource,
-			SchemaProperties properties) {
+			SchemaProperties properties, TableSetup setup) {
 		return new LockDataSourceScriptDatabaseInitializer(lockDataSource.getIfAvailable(dataSource::getObject),
-				properties);
+				properties, setup);
 	}
 
 	@Bean
-	LockStartCheck.Requirement distributedLockTableCheck(JdbcLockBackend jdbcBackend) {
-		return (mode, backend, methods) -> {
-			if (backend == jdbcBackend) {
-				LockTableInitializer.requireTable("lock_entry", methods, jdbcBackend::requireTable,
-						"mark its DataSource bean with @LockDataSource");
-			}
-		};
+	LockStartCheck.Requirement distributedLockTableCheck(RequiredTables tables) {
+		return (mode, backend, methods) -> tables.afterSingletonsInstantiated();
 	}
 
 	/** Properties of the script that creates the table. */

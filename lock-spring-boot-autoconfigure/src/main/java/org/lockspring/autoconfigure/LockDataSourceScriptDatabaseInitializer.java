@@ -23,8 +23,9 @@ public class LockDataSourceScriptDatabaseInitializer extends LockTableInitialize
 		super(dataSource, properties);
 	}
 
-	LockDataSourceScriptDatabaseInitializer(DataSource dataSource, DatabaseInitializationProperties properties) {
-		super(dataSource, properties);
+	LockDataSourceScriptDatabaseInitializer(DataSource dataSource, DatabaseInitializationProperties properties,
+			TableSetup setup) {
+		super(dataSource, properties, setup);
 	}
 
 }

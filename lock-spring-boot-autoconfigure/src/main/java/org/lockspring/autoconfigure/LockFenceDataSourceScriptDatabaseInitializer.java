@@ -23,8 +23,9 @@ public class LockFenceDataSourceScriptDatabaseInitializer extends LockTableIniti
 		super(dataSource, properties);
 	}
 
-	LockFenceDataSourceScriptDatabaseInitializer(DataSource dataSource, DatabaseInitializationProperties properties) {
-		super(dataSource, properties);
+	LockFenceDataSourceScriptDatabaseInitializer(DataSource dataSource, DatabaseInitializationProperties properties,
+			TableSetup setup) {
+		super(dataSource, properties, setup);
 	}
 
 }

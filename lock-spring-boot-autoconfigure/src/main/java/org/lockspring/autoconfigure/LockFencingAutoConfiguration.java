@@ -68,7 +68,8 @@ import org.springframework.util.function.SingletonSupplier;
 		afterName = "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration")
 @ConditionalOnClass(TransactionExecutionListener.class)
 @EnableConfigurationProperties(LockProperties.class)
-@Import({ LockFencingAutoConfiguration.TransactionFenceRegistrar.class, AutoCommitFencing.class })
+@Import({ LockFencingAutoConfiguration.TransactionFenceRegistrar.class, AutoCommitFencing.class,
+		JdbcTablesConfiguration.class })
 public final class LockFencingAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -110,11 +111,12 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 	@Conditional(OnGuardedDataSource.class)
+	@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 	@ConditionalOnMissingBean(value = FencingGuard.class,
 			ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class })
 	@ConditionalOnExpression("!(" + LockBackendType.IN_TRANSACTIONS + ")")
 	@EnableConfigurationProperties(Jdbc.SchemaProperties.class)
-	@Import(DatabaseInitializationDependencyConfigurer.class)
+	@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
 	static class Jdbc implements AopInfrastructureBean {
 
 		@Bean
@@ -127,31 +129,20 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		@ConditionalOnMissingBean
 		LockFenceDataSourceScriptDatabaseInitializer distributedLockFenceDataSourceScriptDatabaseInitializer(
-				LockProperties properties, SchemaProperties schemaProperties, BeanFactory beanFactory) {
+				LockProperties properties, SchemaProperties schemaProperties, TableSetup setup,
+				BeanFactory beanFactory) {
 			return new LockFenceDataSourceScriptDatabaseInitializer(properties.fencing().jdbc().resolve(beanFactory),
-					schemaProperties);
+					schemaProperties, setup);
 		}
 
 		@Bean
-		LockStartCheck.Requirement distributedLockFenceTableCheck(JdbcFencingGuard guard) {
-			return (mode, backend, methods) -> {
-				if (mode == LockMode.CORRECTNESS) {
-					LockTableInitializer.requireTable("lock_fence", methods, guard::requireTable,
-							"set lock.fencing.jdbc.data-source to the name of its DataSource bean");
-				}
-			};
+		LockStartCheck.Requirement distributedLockFenceTableCheck(RequiredTables tables) {
+			return (mode, backend, methods) -> tables.afterSingletonsInstantiated();
 		}
 
 		@Bean
-		SmartInitializingSingleton distributedLockSenderTableCheck(JdbcFencingGuard guard,
-				ObjectProvider<LockDefinitionValidator> definitions) {
-			return () -> definitions.ifAvailable((locked) -> {
-				List<String> methods = locked.fencedMethods();
-				if (!methods.isEmpty()) {
-					LockTableInitializer.requireTable("lock_fence", methods, guard::requireTable,
-							"set lock.fencing.jdbc.data-source to the name of its DataSource bean");
-				}
-			});
+		SmartInitializingSingleton distributedLockSenderTableCheck(RequiredTables tables) {
+			return tables::afterSingletonsInstantiated;
 		}
 
 		@Bean
@@ -210,6 +201,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 	@Conditional(OnGuardedDataSource.class)
+	@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 	@ConditionalOnBean(JdbcFencingGuard.class)
 	@ConditionalOnMissingBean(value = FencingGuard.class, name = "distributedLockJdbcFencingGuard",
 			ignored = { JdbcFencingGuard.class, RedisFencingGuard.class, R2dbcFencingGuard.class })
@@ -226,9 +218,10 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		@ConditionalOnMissingBean
 		LockFenceDataSourceScriptDatabaseInitializer distributedLockPrimaryDataSourceScriptDatabaseInitializer(
-				LockProperties properties, Jdbc.SchemaProperties schemaProperties, BeanFactory beanFactory) {
+				LockProperties properties, Jdbc.SchemaProperties schemaProperties, TableSetup setup,
+				BeanFactory beanFactory) {
 			return new LockFenceDataSourceScriptDatabaseInitializer(properties.fencing().jdbc().resolve(beanFactory),
-					schemaProperties);
+					schemaProperties, setup);
 		}
 
 	}

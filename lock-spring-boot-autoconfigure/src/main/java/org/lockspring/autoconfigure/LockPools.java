@@ -40,14 +40,18 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout) impl
 	 */
 	@Override
 	public DataSource apply(DataSource application) {
-		DataSource pool = (application instanceof FencedDataSource fenced) ? fenced.getWrappedObject() : application;
-		if (HIKARI && HikariPool.isOriginOf(pool)) {
-			return HikariPool.derivedFrom(pool, this.timeout);
-		}
-		if (!(application instanceof AbstractDriverBasedDataSource || application instanceof EmbeddedDatabase)) {
+		DataSource pool = derive(application, this.timeout);
+		if (pool.equals(application)
+				&& !(application instanceof AbstractDriverBasedDataSource || application instanceof EmbeddedDatabase)) {
 			checkSharedPool(application);
 		}
-		return application;
+		return pool;
+	}
+
+	/** As {@link #apply}, for locks that can do without a pool of their own. */
+	static DataSource derive(DataSource application, Duration timeout) {
+		DataSource pool = (application instanceof FencedDataSource fenced) ? fenced.getWrappedObject() : application;
+		return (HIKARI && HikariPool.isOriginOf(pool)) ? HikariPool.derivedFrom(pool, timeout) : application;
 	}
 
 	private void checkSharedPool(DataSource application) {
@@ -104,7 +108,8 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout) impl
 			pool.setLeakDetectionThreshold(0);
 			pool.setAutoCommit(true);
 			pool.setReadOnly(false);
-			pool.setTransactionIsolation("TRANSACTION_READ_COMMITTED");
+			// No isolation level: behind a proxy, it would stay on the application's
+			// sessions
 			return pool;
 		}
 

@@ -4,6 +4,7 @@ import org.lockspring.backend.RunStore;
 import org.lockspring.core.LockSettings;
 import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.once.LockRuns;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -28,21 +29,22 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 @Conditional(OnGuardedDataSource.class)
 @EnableConfigurationProperties(LockRunConfiguration.SchemaProperties.class)
-@Import({ DatabaseInitializationDependencyConfigurer.class, EarlyTransactionConfiguration.class })
+@Import({ DatabaseInitializationDependencyConfigurer.class, EarlyTransactionConfiguration.class,
+		JdbcTablesConfiguration.class })
 class LockRunConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	@ConditionalOnMissingBean(RunStore.class)
 	@DependsOnDatabaseInitialization
-	JdbcRunStore distributedLockRunStore(LockProperties properties, BeanFactory beanFactory) {
-		return new JdbcRunStore(properties.fencing().jdbc().resolve(beanFactory), beanFactory,
+	JdbcRunStore distributedLockRunStore(LockProperties properties, LockTables tables, BeanFactory beanFactory) {
+		return new JdbcRunStore(properties.fencing().jdbc().resolve(beanFactory), tables, beanFactory,
 				properties.fencing().claimTimeout(), properties.once().retention());
 	}
 
 	@Bean
 	LockTableInitializer distributedLockRunDataSourceScriptDatabaseInitializer(LockProperties properties,
-			SchemaProperties schemaProperties, BeanFactory beanFactory) {
-		return new LockTableInitializer(properties.fencing().jdbc().resolve(beanFactory), schemaProperties);
+			SchemaProperties schemaProperties, TableSetup setup, BeanFactory beanFactory) {
+		return new LockTableInitializer(properties.fencing().jdbc().resolve(beanFactory), schemaProperties, setup);
 	}
 
 	@Bean

@@ -1,20 +1,31 @@
 package org.lockspring.autoconfigure;
 
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.LockUnavailableException;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResolver;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
+import org.springframework.core.io.ByteArrayResource;
+import org.springframework.core.io.Resource;
+import org.springframework.jdbc.datasource.init.ScriptStatementFailedException;
 import org.springframework.util.StringUtils;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Creates a table of the locks. Unlike Spring Boot's own initializers, it connects only
@@ -25,8 +36,26 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 
 	private static final Log logger = LogFactory.getLog(LockTableInitializer.class);
 
+	private final LockTables tables;
+
+	/** The table, as {@link #script} names it; {@code null} for a script of the user. */
+	private final @Nullable String table;
+
 	LockTableInitializer(DataSource dataSource, DatabaseInitializationProperties properties) {
-		super(dataSource, settings(dataSource, properties));
+		this(dataSource, properties, TableSetup.of(properties));
+	}
+
+	LockTableInitializer(DataSource dataSource, DatabaseInitializationProperties properties, TableSetup setup) {
+		super(dataSource, settings(dataSource, properties, setup));
+		this.tables = setup.tables();
+		this.table = table(properties);
+	}
+
+	private static @Nullable String table(DatabaseInitializationProperties properties) {
+		return Stream.of("lock", "fence", "run")
+			.filter((table) -> script(table).equals(properties.getSchema()))
+			.findFirst()
+			.orElse(null);
 	}
 
 	/**
@@ -38,23 +67,73 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 	}
 
 	private static DatabaseInitializationSettings settings(DataSource dataSource,
-			DatabaseInitializationProperties properties) {
+			DatabaseInitializationProperties properties, TableSetup setup) {
 		DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
-		settings.setMode(properties.getInitializeSchema());
+		settings.setMode(setup.mode(properties));
 		settings.setContinueOnError(properties.isContinueOnError());
-		boolean creates = switch (properties.getInitializeSchema()) {
+		boolean creates = switch (settings.getMode()) {
 			case ALWAYS -> true;
 			case EMBEDDED -> isEmbedded(dataSource);
 			case NEVER -> false;
 		};
 		if (creates) {
-			PlatformPlaceholderDatabaseDriverResolver resolver = new PlatformPlaceholderDatabaseDriverResolver();
-			String platform = properties.getPlatform();
-			settings.setSchemaLocations(
-					StringUtils.hasText(platform) ? resolver.resolveAll(platform, properties.getSchema())
-							: resolver.resolveAll(dataSource, properties.getSchema()));
+			settings.setSchemaLocations(locations(dataSource, properties, setup.tables()));
 		}
 		return settings;
+	}
+
+	private static List<String> locations(DataSource dataSource, DatabaseInitializationProperties properties,
+			LockTables tables) {
+		PlatformPlaceholderDatabaseDriverResolver resolver = new PlatformPlaceholderDatabaseDriverResolver();
+		String platform = properties.getPlatform();
+		if (StringUtils.hasText(platform)) {
+			return resolver.resolveAll(platform, properties.getSchema());
+		}
+		String table = table(properties);
+		if (table == null) {
+			return resolver.resolveAll(dataSource, properties.getSchema());
+		}
+		try (Connection connection = dataSource.getConnection()) {
+			DatabaseMetaData database = connection.getMetaData();
+			return List.of(tables.in(database.getDatabaseProductName(), database.getDatabaseProductVersion())
+				.dialect()
+				.script(table));
+		}
+		catch (InvalidLockDefinitionException ex) {
+			logger.debug("The database is not supported, which matters only if a lock needs it", ex);
+			return List.of();
+		}
+		catch (SQLException ex) {
+			throw new IllegalStateException("The tables of the locks cannot be created: " + ex.getMessage(), ex);
+		}
+	}
+
+	/**
+	 * Run the library's script with the configured names. If it fails, the table may
+	 * still exist, so the reason is kept for whoever misses it.
+	 */
+	@Override
+	protected void runScripts(Scripts scripts) {
+		if (this.table == null) {
+			super.runScripts(scripts);
+			return;
+		}
+		List<Resource> renamed = new ArrayList<>();
+		for (Resource script : scripts) {
+			String sql = ThrowingSupplier.of(() -> script.getContentAsString(StandardCharsets.UTF_8)).get();
+			renamed.add(new ByteArrayResource(this.tables.rename(sql).getBytes(StandardCharsets.UTF_8),
+					script.getDescription()));
+		}
+		try {
+			super.runScripts(new Scripts(renamed).separator(scripts.getSeparator()).encoding(StandardCharsets.UTF_8));
+		}
+		catch (ScriptStatementFailedException ex) {
+			if (!scripts.isContinueOnError()) {
+				throw ex;
+			}
+			logger.debug("A table of the locks was not created", ex);
+			this.tables.creationFailed(this.table, String.valueOf(ex.getMostSpecificCause().getMessage()));
+		}
 	}
 
 	private static boolean isEmbedded(DataSource dataSource) {
@@ -67,31 +146,6 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 			// A routing data source without a tenant may throw any exception
 			logger.debug("The data source has no database at startup, so no table is created", ex);
 			return false;
-		}
-	}
-
-	/**
-	 * Check at startup that annotated methods can use a table. A database that does not
-	 * respond does not stop the application.
-	 * @param table the name of the table
-	 * @param methods the methods that need the table
-	 * @param check throws an exception if the table cannot be used
-	 * @param remedy how to name the right database, if the table is in another one
-	 */
-	static void requireTable(String table, List<String> methods, Runnable check, String remedy) {
-		try {
-			check.run();
-		}
-		catch (InvalidLockDefinitionException ex) {
-			throw ex;
-		}
-		catch (RuntimeException ex) {
-			if (ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable()) {
-				throw new InvalidLockDefinitionException(methods.toString(),
-						"the locks of these methods need the table " + table + ", which is missing or cannot be used",
-						"%s\n\nIf the table is in another database, %s".formatted(ex.getMessage(), remedy), ex);
-			}
-			logger.debug("The database of the table " + table + " does not respond", ex);
 		}
 	}
 

@@ -10,6 +10,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -29,8 +30,8 @@ record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> dec
 	static JdbcFencingGuard create(LockProperties properties, BeanFactory beanFactory, LockBackends backends) {
 		LockProperties.Fencing fencing = properties.fencing();
 		LockBackend origin = backends.correctness();
-		return new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), (origin != null) ? origin.name() : "none",
-				fencing.claimTimeout(), fencing.jdbc().retention());
+		return new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), beanFactory.getBean(LockTables.class),
+				(origin != null) ? origin.name() : "none", fencing.claimTimeout(), fencing.jdbc().retention());
 	}
 
 	/** Return those of the application's guards that apply to the calling thread. */
@@ -53,9 +54,9 @@ record PrimaryGuard(JdbcFencingGuard guard, ObjectProvider<JdbcFencingGuard> dec
 			if (this.guard.hasTable()) {
 				return Stream.of(this.guard);
 			}
-			logger.warn("The primary database is not fenced, because its table lock_fence is missing: a holder that "
-					+ "has stalled can still write there. Set lock.fencing.jdbc.initialize-schema=always, or restart after: "
-					+ this.guard.createStatement());
+			logger.warn("The primary database is not fenced, because "
+					+ this.guard.describeMissingTable("a holder that has stalled can still write there")
+					+ ". Then restart the application");
 		}
 		catch (InvalidLockDefinitionException ex) {
 			logger.warn("The primary database is not fenced. " + ex.getMessage());

@@ -1,18 +1,16 @@
 package org.lockspring.autoconfigure;
 
-import java.util.List;
-
-import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.lockspring.transaction.TransactionFence;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -23,6 +21,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Checks the tokens of senders with the backend 'transaction', as with any other. */
@@ -31,6 +30,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnExpression(LockBackendType.IN_TRANSACTIONS)
 @ConditionalOnBean(TransactionFence.class)
 @Conditional(OnGuardedDataSource.class)
+@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
+@Import(JdbcTablesConfiguration.class)
 @ConditionalOnMissingBean(value = FencingGuard.class, ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class })
 @EnableConfigurationProperties(LockFencingAutoConfiguration.Jdbc.SchemaProperties.class)
 class SenderGuardConfiguration implements AopInfrastructureBean {
@@ -38,9 +39,10 @@ class SenderGuardConfiguration implements AopInfrastructureBean {
 	@Bean
 	@Fallback // an application may inject its Redis guard as the only FencingGuard
 	@DependsOnDatabaseInitialization
-	SenderOnlyGuard distributedLockSenderOnlyGuard(LockProperties properties, BeanFactory beanFactory) {
+	SenderOnlyGuard distributedLockSenderOnlyGuard(LockProperties properties, LockTables tables,
+			BeanFactory beanFactory) {
 		LockProperties.Fencing fencing = properties.fencing();
-		return new SenderOnlyGuard(new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), "none",
+		return new SenderOnlyGuard(new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), tables, "none",
 				fencing.claimTimeout(), fencing.jdbc().retention()));
 	}
 
@@ -48,21 +50,14 @@ class SenderGuardConfiguration implements AopInfrastructureBean {
 	@ConditionalOnMissingBean
 	LockFenceDataSourceScriptDatabaseInitializer distributedLockSenderDataSourceScriptDatabaseInitializer(
 			LockProperties properties, LockFencingAutoConfiguration.Jdbc.SchemaProperties schemaProperties,
-			BeanFactory beanFactory) {
+			TableSetup setup, BeanFactory beanFactory) {
 		return new LockFenceDataSourceScriptDatabaseInitializer(properties.fencing().jdbc().resolve(beanFactory),
-				schemaProperties);
+				schemaProperties, setup);
 	}
 
 	@Bean
-	SmartInitializingSingleton distributedLockSenderOnlyTableCheck(SenderOnlyGuard guard,
-			ObjectProvider<FencingGuard> guards, ObjectProvider<LockDefinitionValidator> definitions) {
-		return () -> definitions.ifAvailable((locked) -> {
-			List<String> methods = locked.fencedMethods();
-			if (!methods.isEmpty() && SenderOnlyGuard.isAlone(guards)) {
-				LockTableInitializer.requireTable("lock_fence", methods, guard::requireTable,
-						"set lock.fencing.jdbc.data-source to the name of its DataSource bean");
-			}
-		});
+	SmartInitializingSingleton distributedLockSenderOnlyTableCheck(RequiredTables tables) {
+		return tables::afterSingletonsInstantiated;
 	}
 
 }

@@ -51,9 +51,8 @@ final class SenderOnlyGuard implements FencingGuard, AutoCloseable, AopInfrastru
 		// Earlier releases need no table here. After an upgrade, a refusal would reject
 		// every message
 		if (!this.reported.getAndSet(true)) {
-			logger.warn("The fencing tokens of senders are not checked in the database, because the table lock_fence "
-					+ "is missing: a sender that has lost its lock can still write. Set "
-					+ "lock.fencing.jdbc.initialize-schema=always, or run: " + this.database.createStatement());
+			logger.warn("The fencing tokens of senders are not checked in the database, because "
+					+ this.database.describeMissingTable("a sender that has lost its lock can still write"));
 		}
 		return this;
 	}

@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -10,10 +11,10 @@ import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.jdbc.JdbcTransactionLocks;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -38,60 +39,42 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnExpression(LockBackendType.IN_TRANSACTIONS)
 @ConditionalOnBean(DataSource.class)
 @EnableConfigurationProperties(JdbcLockConfiguration.SchemaProperties.class)
-@Import(DatabaseInitializationDependencyConfigurer.class)
+@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
 class TransactionLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	@ConditionalOnMissingBean(TransactionLocks.class)
 	@DependsOnDatabaseInitialization
-	JdbcTransactionLocks distributedLockTransactionLocks(LockProperties properties, BeanFactory beanFactory) {
-		return new JdbcTransactionLocks(properties.fencing().jdbc().resolve(beanFactory), beanFactory,
+	JdbcTransactionLocks distributedLockTransactionLocks(LockProperties properties, LockTables tables,
+			BeanFactory beanFactory) {
+		return new JdbcTransactionLocks(properties.fencing().jdbc().resolve(beanFactory), tables,
+				(pool) -> LockPools.derive(pool, properties.jdbc().timeout()), beanFactory,
 				properties.jdbc().retention());
 	}
 
 	@Bean
 	LockTableInitializer distributedLockTransactionDataSourceScriptDatabaseInitializer(LockProperties properties,
-			JdbcLockConfiguration.SchemaProperties schemaProperties, BeanFactory beanFactory) {
-		return new LockTableInitializer(properties.fencing().jdbc().resolve(beanFactory), schemaProperties);
+			JdbcLockConfiguration.SchemaProperties schemaProperties, TableSetup setup, BeanFactory beanFactory) {
+		return new LockTableInitializer(properties.fencing().jdbc().resolve(beanFactory), schemaProperties, setup);
 	}
 
 	@Bean
 	@ConditionalOnBean(JdbcTransactionLocks.class)
-	Check distributedLockTransactionCheck(JdbcTransactionLocks locks,
+	TransactionLockCheck distributedLockTransactionCheck(JdbcTransactionLocks locks,
 			ObjectProvider<LockDefinitionValidator> definitions) {
-		return new Check(locks, definitions);
+		return new TransactionLockCheck(locks, definitions);
 	}
 
 	@Bean
-	LockAssumptions.Source distributedLockTransactionAssumptions() {
+	LockAssumptions.Source distributedLockTransactionAssumptions(ObjectProvider<JdbcTransactionLocks> locks) {
 		Assumption assumption = Assumption
 			.unchecked("Every write that matters is part of the transaction that holds the lock")
 			.withRisk("two callers write at once",
 					"Use one transaction manager, and no other resource, under the lock");
 		return new LockAssumptions.Source("transaction",
-				(mode) -> (mode == LockMode.CORRECTNESS) ? List.of(assumption) : List.of());
-	}
-
-	/** Checks at startup that the transactions of annotated methods can hold locks. */
-	record Check(JdbcTransactionLocks locks, ObjectProvider<LockDefinitionValidator> definitions)
-			implements
-				SmartInitializingSingleton,
-				AopInfrastructureBean {
-
-		@Override
-		public void afterSingletonsInstantiated() {
-			this.definitions.ifAvailable((available) -> {
-				available.checkReturning(LockMode.CORRECTNESS,
-						(method, type) -> this.locks.validate(new TransactionLocks.Call(method, type)));
-				available.requests(LockMode.CORRECTNESS).forEach(this.locks::validate);
-				List<String> methods = available.methods(LockMode.CORRECTNESS);
-				if (!methods.isEmpty()) {
-					LockTableInitializer.requireTable("lock_entry", methods, this.locks::requireTable,
-							"set lock.fencing.jdbc.data-source to the name of its DataSource bean");
-				}
-			});
-		}
-
+				(mode) -> (mode == LockMode.CORRECTNESS) ? Stream
+					.concat(Stream.of(assumption), locks.stream().flatMap((each) -> each.assumptions().stream()))
+					.toList() : List.of());
 	}
 
 }

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -226,12 +227,14 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	}
 
 	/**
-	 * Return the locks that callers of this process hold or wait for. Locks that belong
-	 * to a transaction are not among them.
+	 * Return the locks that callers of this process hold or wait for. Of the locks that
+	 * belong to a transaction, only the waiting callers are among them.
 	 * @return the locks, in any order
 	 */
 	public List<LocalLock> locks() {
-		return this.engine.lines().locks();
+		List<LocalLock> stored = this.engine.lines().locks();
+		return (this.transactions != null) ? Stream.concat(stored.stream(), this.transactions.waiters()).toList()
+				: stored;
 	}
 
 	/**

@@ -1,12 +1,18 @@
 package org.lockspring.core;
 
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -31,6 +37,8 @@ final class TransactionSections {
 	private final List<? extends LeaseParticipant> participants;
 
 	private final StoredNames names;
+
+	private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
 
 	TransactionSections(TransactionLocks locks, LockSettings settings, List<? extends LeaseParticipant> participants) {
 		this.locks = locks;
@@ -69,6 +77,11 @@ final class TransactionSections {
 		}
 	}
 
+	/** Return the locks that callers wait for. Only the database knows the holders. */
+	Stream<LocalLock> waiters() {
+		return this.waiting.stream().flatMap(Waiting::locks);
+	}
+
 	private static @Nullable TransactionLease findHeld(String key, String name) {
 		for (LockLease lease : CurrentLock.leases(key)) {
 			if (lease instanceof TransactionLease known && known.isValid() && known.name().equals(name)) {
@@ -89,9 +102,12 @@ final class TransactionSections {
 		AtomicBoolean acquired = new AtomicBoolean();
 		List<TransactionLease> leases = new ArrayList<>();
 		LeaseEvent end = LeaseEvent.RELEASED;
+		Waiting caller = new Waiting(requests.values());
+		this.waiting.add(caller);
 		try {
 			return this.locks.execute((callback instanceof MethodCallback<T, E> call)
 					? new TransactionLocks.Call(call.method(), call.type()) : null, requests, (tokens) -> {
+						this.waiting.remove(caller);
 						acquired.set(true);
 						begun.run();
 						observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
@@ -104,6 +120,7 @@ final class TransactionSections {
 					: ex;
 		}
 		finally {
+			this.waiting.remove(caller);
 			LeaseEvent event = end;
 			observers.forEach((observer) -> observer.accept(event));
 		}
@@ -133,6 +150,29 @@ final class TransactionSections {
 			scopes.forEach(CurrentLock.Scope::close);
 			this.participants.forEach((participant) -> leases.forEach(participant::leaving));
 		}
+	}
+
+	private static final class Waiting {
+
+		private final Collection<LockRequest> requests;
+
+		private final String thread = Thread.currentThread().getName();
+
+		private final long start = System.nanoTime();
+
+		Waiting(Collection<LockRequest> requests) {
+			this.requests = requests;
+		}
+
+		Stream<LocalLock> locks() {
+			Duration elapsed = Duration.ofNanos(System.nanoTime() - this.start);
+			return this.requests.stream().map((request) -> {
+				Duration left = Objects.requireNonNull(request.waitTime()).minus(elapsed);
+				return new LocalLock(request, this.thread, null, null, elapsed,
+						left.isNegative() ? Duration.ZERO : left, 0, null);
+			});
+		}
+
 	}
 
 }

@@ -5,16 +5,22 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.OldRows;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.RecoverableDataAccessException;
@@ -31,26 +37,55 @@ import org.springframework.util.ReflectionUtils;
  */
 final class AutoCommitDataSource extends DelegatingDataSource {
 
+	private static final Log logger = LogFactory.getLog(AutoCommitDataSource.class);
+
 	private static final long MAX_PAUSE = Duration.ofMillis(20).toNanos();
 
 	private final Duration timeout;
+
+	private final LockTables tables;
 
 	/**
 	 * Create an instance. Does not connect.
 	 * @param timeout the timeout of one statement and its repetitions
 	 */
-	AutoCommitDataSource(DataSource target, Duration timeout) {
+	AutoCommitDataSource(DataSource target, Duration timeout, LockTables tables) {
 		super(target);
+		this.tables = tables;
 		this.timeout = timeout;
 	}
 
 	/**
-	 * Run JDBC templates that use this data source. They share one connection.
-	 * @throws DataAccessException if there is no connection, or as the templates do
+	 * Run statements that share one connection.
+	 * @throws DataAccessException if there is no connection, or as the statements do
 	 */
-	<T> T call(Function<JdbcDialect, T> templates) {
+	<T> T call(Function<JdbcSession, T> statements) {
+		return call(statements, LockFailure::isConcurrent);
+	}
+
+	/** As {@link #call}, but gives the connection up as soon as a row is blocked. */
+	<T> T callUnlessBlocked(Function<JdbcSession, T> statements) {
+		return call(statements, (ex) -> LockFailure.isConcurrent(ex) && !(ex instanceof RowBlockedException));
+	}
+
+	/**
+	 * Delete old rows. If the database does not answer, they remain until the next time.
+	 */
+	void deleteOld(OldRows rows, Map<String, ?> parameters) {
+		try {
+			call((session) -> {
+				rows.delete(session, parameters);
+				return true;
+			});
+		}
+		catch (DataAccessException ex) {
+			logger.debug("Old rows cannot be deleted yet", ex);
+		}
+	}
+
+	private <T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
 		try (Connection connection = forWriting(obtainTargetDataSource()::getConnection)) {
-			JdbcDialect dialect = JdbcDialect.of(connection);
+			JdbcSession session = new JdbcSession(this, JdbcSession.database(connection, this.tables), this.timeout);
 			boolean autoCommit = connection.getAutoCommit();
 			int networkTimeout = connection.getNetworkTimeout();
 			// Unbound, a template would keep it until the caller's transaction ends
@@ -65,7 +100,7 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 				if (!autoCommit) {
 					connection.setAutoCommit(true);
 				}
-				return retry(() -> templates.apply(dialect));
+				return retry(() -> statements.apply(session), repeatable);
 			}
 			finally {
 				TransactionSynchronizationManager.unbindResource(this);
@@ -78,15 +113,15 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 	}
 
 	/**
-	 * Run JDBC templates that may run twice without harm. If their connection breaks
-	 * before the timeout, they are repeated once on another one, because the server may
-	 * still respond.
-	 * @throws DataAccessException if there is no connection, or as the templates do
+	 * Run statements that may run twice without harm. If their connection breaks before
+	 * the timeout, they are repeated once on another one, because the server may still
+	 * respond.
+	 * @throws DataAccessException if there is no connection, or as the statements do
 	 */
-	<T> T callRepeatable(Function<JdbcDialect, T> templates) {
+	<T> T callRepeatable(Function<JdbcSession, T> statements) {
 		long deadline = System.nanoTime() + this.timeout.toNanos();
 		try {
-			return call(templates);
+			return call(statements);
 		}
 		catch (CannotGetJdbcConnectionException ex) {
 			throw ex;
@@ -95,7 +130,7 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 			if (deadline - System.nanoTime() < 0) {
 				throw ex;
 			}
-			return call(templates);
+			return call(statements);
 		}
 	}
 
@@ -104,13 +139,17 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 	 * back in favor of other statements.
 	 */
 	<T> T retry(Supplier<T> statements) {
+		return retry(statements, LockFailure::isConcurrent);
+	}
+
+	private <T> T retry(Supplier<T> statements, Predicate<DataAccessException> repeatable) {
 		long deadline = System.nanoTime() + this.timeout.toNanos();
 		while (true) {
 			try {
 				return statements.get();
 			}
 			catch (DataAccessException ex) {
-				if (!LockFailure.isConcurrent(ex) || deadline - System.nanoTime() < 0
+				if (!repeatable.test(ex) || deadline - System.nanoTime() < 0
 						|| Thread.currentThread().isInterrupted()) {
 					throw ex;
 				}

@@ -10,9 +10,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.lockspring.LockUnavailableException;
+import org.springframework.dao.DataAccessException;
 
 /**
  * Retries the requests whose rows another transaction has locked, until a timeout. If
@@ -43,8 +45,8 @@ final class BlockedRequests implements AutoCloseable {
 	}
 
 	/**
-	 * Return whether a statement may wait {@linkplain RowWait briefly} for its row. None
-	 * may while a request is blocked, because the waits for many rows would add up.
+	 * Return whether a statement may wait briefly for its row. None may while a request
+	 * is blocked, because the waits for many rows would add up.
 	 */
 	boolean allowsWait() {
 		return this.blocked.get() == 0;
@@ -59,8 +61,7 @@ final class BlockedRequests implements AutoCloseable {
 		try {
 			return request.get();
 		}
-		catch (LockUnavailableException ex) {
-			requireBlocked(ex);
+		catch (RowBlockedException ex) {
 			this.blocked.incrementAndGet();
 			try {
 				return retryHere(request, start, ex);
@@ -71,8 +72,8 @@ final class BlockedRequests implements AutoCloseable {
 		}
 	}
 
-	private <T> T retryHere(Supplier<T> request, long start, LockUnavailableException first) {
-		LockUnavailableException latest = first;
+	private <T> T retryHere(Supplier<T> request, long start, RowBlockedException first) {
+		RowBlockedException latest = first;
 		while (true) {
 			LockSupport.parkNanos(pause(start));
 			if (isOverdue(start) || Thread.currentThread().isInterrupted()) {
@@ -81,28 +82,35 @@ final class BlockedRequests implements AutoCloseable {
 			try {
 				return request.get();
 			}
-			catch (LockUnavailableException ex) {
-				latest = requireBlocked(ex);
+			catch (RowBlockedException ex) {
+				latest = ex;
 			}
 		}
 	}
 
-	/** Send a request, and retry it in the background. */
-	<T> CompletionStage<T> send(Supplier<T> request) {
+	/**
+	 * Send a request, and retry it in the background.
+	 * @param failure translates the error with which the request ends
+	 */
+	<T> CompletionStage<T> send(Supplier<T> request, Function<DataAccessException, LockUnavailableException> failure) {
 		long start = System.nanoTime();
 		try {
 			return CompletableFuture.completedFuture(request.get());
 		}
-		catch (LockUnavailableException ex) {
-			requireBlocked(ex);
+		catch (RowBlockedException ex) {
 			this.blocked.incrementAndGet();
 			CompletableFuture<T> response = new CompletableFuture<>();
 			retryLater(request, start, ex, response);
-			return response.whenComplete((result, failure) -> this.blocked.decrementAndGet());
+			return response.whenComplete((result, error) -> this.blocked.decrementAndGet())
+				.exceptionallyCompose((error) -> CompletableFuture.failedFuture(
+						(error.getCause() instanceof DataAccessException cause) ? failure.apply(cause) : error));
+		}
+		catch (DataAccessException ex) {
+			throw failure.apply(ex);
 		}
 	}
 
-	private <T> void retryLater(Supplier<T> request, long start, LockUnavailableException latest,
+	private <T> void retryLater(Supplier<T> request, long start, RowBlockedException latest,
 			CompletableFuture<T> response) {
 		Runnable retry = () -> {
 			try {
@@ -114,7 +122,7 @@ final class BlockedRequests implements AutoCloseable {
 				}
 			}
 			catch (RuntimeException | Error ex) {
-				if (ex instanceof LockUnavailableException failure && LockFailure.isBlocked(failure)) {
+				if (ex instanceof RowBlockedException failure) {
 					retryLater(request, start, failure, response);
 				}
 				else {
@@ -128,13 +136,6 @@ final class BlockedRequests implements AutoCloseable {
 		catch (RejectedExecutionException ex) {
 			response.completeExceptionally(latest);
 		}
-	}
-
-	private static LockUnavailableException requireBlocked(LockUnavailableException ex) {
-		if (!LockFailure.isBlocked(ex)) {
-			throw ex;
-		}
-		return ex;
 	}
 
 	private boolean isOverdue(long start) {

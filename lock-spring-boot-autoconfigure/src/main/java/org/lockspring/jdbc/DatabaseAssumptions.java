@@ -1,42 +1,32 @@
 package org.lockspring.jdbc;
 
 import java.sql.Connection;
-import java.util.List;
-import java.util.Objects;
-import java.util.regex.Pattern;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.lockspring.backend.Assumption;
-import org.springframework.jdbc.core.ConnectionCallback;
-import org.springframework.jdbc.core.JdbcTemplate;
+import org.lockspring.sql.SqlSetting;
+import org.lockspring.sql.SqlTrait;
 
 /**
  * Checks the settings of a database, each time with a connection from the pool.
  */
 final class DatabaseAssumptions {
 
-	private static final Pattern NOT_DURABLE = Pattern
-		.compile("fsync off|synchronous_commit off|innodb_flush_log_at_trx_commit [02]");
-
-	static final Assumption DURABILITY = Assumption.unchecked("Committed data survives a crash of the database");
-
 	private DatabaseAssumptions() {
 	}
 
-	/**
-	 * Return whether committed data survives a crash. The caller knows the risk.
-	 */
-	static Assumption durability(AutoCommitDataSource database) {
-		try {
-			return database.call((dialect) -> {
-				String settings = Objects.requireNonNull(
-						new JdbcTemplate(database).queryForObject(dialect.durabilitySettings(), String.class));
-				return DURABILITY.withRisk("", dialect.durabilityRemedy())
-					.withEvidence(settings.isEmpty() ? null : !NOT_DURABLE.matcher(settings).find(), settings);
-			});
-		}
-		catch (RuntimeException ex) {
-			return DURABILITY.withEvidence(null, String.valueOf(ex.getMessage()));
-		}
+	/** Return whether committed data survives a crash. The caller knows the risk. */
+	static Assumption durability(Supplier<AutoCommitDataSource> database) {
+		return inspect(database, SqlSetting.DURABILITY,
+				Assumption.unchecked("Committed data survives a crash of the database"));
+	}
+
+	/** Return whether a failover keeps committed data. The caller knows the risk. */
+	static Assumption replication(Supplier<AutoCommitDataSource> database) {
+		return inspect(database, SqlSetting.REPLICATION,
+				Assumption.unchecked("The database does not fail over to a standby that lacks the newest rows")
+					.withRisk("", "If the database has standbys, replicate to them synchronously"));
 	}
 
 	/**
@@ -44,20 +34,37 @@ final class DatabaseAssumptions {
 	 * timeout, it depends on the holders whether that is ever necessary.
 	 */
 	static Assumption idleTimeout(AutoCommitDataSource database) {
-		Assumption unknown = Assumption
-			.unchecked("No holder stalls inside a transaction, or the database ends the transaction");
+		return inspect(() -> database, SqlSetting.IDLE_TIMEOUT,
+				Assumption.unchecked("No holder stalls inside a transaction, or the database ends the transaction")
+					.withRisk("the next holder waits until the connection breaks", ""));
+	}
+
+	private static Assumption inspect(Supplier<AutoCommitDataSource> database, SqlSetting setting, Assumption unknown) {
 		try {
-			return database.call((dialect) -> {
-				List<String> timeouts = new JdbcTemplate(database).query(dialect.idleTimeout(),
-						(row, index) -> row.getString(1) + " is " + row.getString(2));
-				return unknown
-					.withRisk("the next holder waits until the connection breaks", dialect.idleTimeoutRemedy())
-					.withEvidence(timeouts.stream().allMatch((each) -> each.endsWith(" is 0")) ? null : Boolean.TRUE,
-							String.join(", ", timeouts));
-			});
+			SqlSetting.Finding found = database.get().call((session) -> session.dialect().inspect(setting, session));
+			return unknown.withRisk(unknown.risk(), found.remedy().isEmpty() ? unknown.remedy() : found.remedy())
+				.withEvidence(found.holds(), found.evidence());
 		}
 		catch (RuntimeException ex) {
 			return unknown.withEvidence(null, String.valueOf(ex.getMessage()));
+		}
+	}
+
+	/** Return an assumption if the dialect has never run on a server. */
+	static Stream<Assumption> untested(Supplier<AutoCommitDataSource> database) {
+		try {
+			return database.get()
+				.call((session) -> session.dialect().has(SqlTrait.UNTESTED) ? Stream
+					.of(Assumption.unchecked("The library's statements work on this database")
+						.withEvidence(null,
+								"untested on " + session
+									.withConnection((connection) -> connection.getMetaData().getDatabaseProductName()))
+						.withRisk("locks fail, or do not exclude each other",
+								"Run the contract in docs/databases.md against your server"))
+						: Stream.empty());
+		}
+		catch (RuntimeException ex) {
+			return Stream.empty(); // the other assumptions report why
 		}
 	}
 
@@ -67,8 +74,7 @@ final class DatabaseAssumptions {
 			.withRisk("a holder continues with data that an older holder rolls back",
 					"spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED");
 		try {
-			int level = database.call((dialect) -> Objects.requireNonNull(new JdbcTemplate(database)
-				.execute((ConnectionCallback<Integer>) Connection::getTransactionIsolation)));
+			int level = database.call((session) -> session.withConnection(Connection::getTransactionIsolation));
 			return unknown.withEvidence(level >= Connection.TRANSACTION_READ_COMMITTED, switch (level) {
 				case Connection.TRANSACTION_READ_COMMITTED -> "READ COMMITTED";
 				case Connection.TRANSACTION_REPEATABLE_READ -> "REPEATABLE READ";

@@ -15,6 +15,7 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.sql.LockTables;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.TransactionDefinition;
@@ -37,6 +38,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 
 	private final DataSource dataSource;
 
+	private final LockTables tables;
+
 	private final String purpose;
 
 	private final SingletonSupplier<List<CallerContext>> contexts;
@@ -45,7 +48,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	 * Create an instance.
 	 * @param purpose what the transactions are for, a clause for exception messages
 	 */
-	DeclaredTransactions(DataSource dataSource, BeanFactory beanFactory, String purpose) {
+	DeclaredTransactions(DataSource dataSource, LockTables tables, BeanFactory beanFactory, String purpose) {
+		this.tables = tables;
 		this.dataSource = dataSource;
 		this.purpose = purpose;
 		setBeanFactory(beanFactory);
@@ -83,7 +87,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	<T extends @Nullable Object> T run(@Nullable Call call, Supplier<List<FencingToken>> locks, Section<T> section)
 			throws Throwable {
 		Call declaring = (call != null) ? call : UNDECLARED;
-		TrailingWrites.end(this.dataSource);
+		TrailingWrites.end(this.dataSource, this.tables);
 		List<CallerContext.Scope> scopes = new ArrayList<>();
 		try {
 			this.contexts.obtain().forEach((context) -> scopes.addAll(context.protect()));

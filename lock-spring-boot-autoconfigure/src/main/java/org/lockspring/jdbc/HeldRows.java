@@ -1,6 +1,5 @@
 package org.lockspring.jdbc;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -12,7 +11,6 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLostException;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -70,19 +68,19 @@ final class HeldRows implements TransactionSynchronization {
 		return created;
 	}
 
-	/** Lock a row, unless this transaction still has it. */
-	long lock(String name, Duration wait, boolean hasRead) {
+	/** Return the token of a row, if this transaction still has its lock. */
+	@Nullable Long find(String name) {
 		Long held = this.tokens.get(name);
-		if (held != null && this.rows.isLocked(name, held)) {
-			return held;
-		}
-		long token = this.rows.lock(name, wait, hasRead);
+		return (held != null && this.rows.isLocked(name, held)) ? held : null;
+	}
+
+	void add(String name, long token) {
+		Long held = this.tokens.get(name);
 		// If the first lock was lost, so was what was written under it
 		if (held == null || !this.rows.canLoseLocks()) {
 			this.tokens.put(name, token);
 			this.changes.addLast(new Change(name, held));
 		}
-		return token;
 	}
 
 	@Override
@@ -122,8 +120,7 @@ final class HeldRows implements TransactionSynchronization {
 		catch (DataAccessException ex) {
 			// JPA calls this even if it will roll back, when PostgreSQL may refuse
 			// queries
-			if (!(TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder bound
-					&& bound.isRollbackOnly())) {
+			if (!OpenTransaction.isRollbackOnly(this.dataSource)) {
 				throw ex;
 			}
 		}

@@ -4,9 +4,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -16,10 +17,14 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.OldRows;
+import org.lockspring.sql.SqlTrait;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
-import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -41,7 +46,8 @@ import org.springframework.util.function.ThrowingSupplier;
  * token. A read-only transaction cannot claim, and a second connection beside it could
  * exhaust the pool. A claim inside a read-only transaction is therefore refused.
  * <p>
- * Supports PostgreSQL, MySQL, MariaDB and H2. A claim does not join a JTA transaction.
+ * Supports the databases that have a {@link org.lockspring.sql.SqlDialect}. A claim does
+ * not join a JTA transaction.
  *
  * @since 0.1.0
  */
@@ -61,11 +67,17 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	/** The table in the transactions of the application. */
 	private final SingletonSupplier<FenceTable> table;
 
+	private final LockTables tables;
+
 	private final OwnerColumn owners;
+
+	private final RecentRows recent;
+
+	private final OldRows oldRows;
 
 	private final AutoCommitDataSource autoCommit;
 
-	private final LockHousekeeping housekeeping;
+	private final Housekeeping housekeeping;
 
 	/** The guard for the tokens of senders, which may be this one. */
 	private final JdbcFencingGuard senders;
@@ -96,6 +108,19 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * accept the old token of a stalled holder
 	 */
 	public JdbcFencingGuard(DataSource dataSource, String namespace, Duration claimTimeout, Duration retention) {
+		this(dataSource, LockTables.DEFAULT, namespace, claimTimeout, retention);
+	}
+
+	/**
+	 * Create a guard with another table or dialect. Does not connect.
+	 * @param dataSource as in the other constructors
+	 * @param tables the name of the table, and the dialects
+	 * @param namespace as in the other constructors
+	 * @param claimTimeout as in the other constructors
+	 * @param retention as in the other constructors
+	 */
+	public JdbcFencingGuard(DataSource dataSource, LockTables tables, String namespace, Duration claimTimeout,
+			Duration retention) {
 		if (!namespace.matches("[!-~]{1,64}")) {
 			throw new InvalidLockDefinitionException("The namespace of the fencing guard",
 					"'" + namespace + "' is not 1 to 64 characters of printable ASCII", "Use the name of a backend");
@@ -113,8 +138,12 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		this.namespace = namespace;
 		this.claimTimeout = claimTimeout;
 		this.table = SingletonSupplier.of(() -> table(this.dataSource));
-		this.autoCommit = new AutoCommitDataSource(this.dataSource, claimTimeout);
-		this.housekeeping = new LockHousekeeping(() -> FenceTable.deleteOld(this.autoCommit, retention));
+		this.tables = tables;
+		this.recent = new RecentRows();
+		this.oldRows = OldRows.ofFence();
+		this.autoCommit = new AutoCommitDataSource(this.dataSource, claimTimeout, tables);
+		this.housekeeping = new Housekeeping(
+				() -> this.autoCommit.deleteOld(this.oldRows, Map.of("seconds", retention.toSeconds())));
 		this.owners = new OwnerColumn("lock_fence");
 		this.senders = new JdbcFencingGuard(this);
 	}
@@ -126,6 +155,9 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		this.table = SingletonSupplier.of(() -> table(local.dataSource));
 		this.autoCommit = local.autoCommit;
 		this.housekeeping = local.housekeeping;
+		this.tables = local.tables;
+		this.recent = local.recent;
+		this.oldRows = local.oldRows;
 		this.owners = local.owners;
 		this.senders = this;
 	}
@@ -158,14 +190,13 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 							+ "', which cannot claim a fencing token",
 					"Acquire the lock before that transaction begins, or remove readOnly = true");
 		}
-		this.housekeeping.begin();
 		try {
 			// A second connection for each caller could exhaust the pool
 			if (connected && withConnection(Connection::getAutoCommit)) {
-				this.autoCommit.retry(() -> claimAndCommit(this.dataSource, resource, token));
+				this.autoCommit.retry(() -> claimAndCommit(this.table.obtain(), resource, token));
 			}
 			else {
-				this.autoCommit.callRepeatable((dialect) -> claimAndCommit(this.autoCommit, resource, token));
+				this.autoCommit.callRepeatable((session) -> claimAndCommit(table(session), resource, token));
 			}
 		}
 		catch (DataAccessException ex) {
@@ -186,8 +217,20 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 				&& TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
 	}
 
-	private boolean claimAndCommit(DataSource connections, String resource, FencingToken token) {
-		use(connections, (table) -> table.claim(resource, token, true));
+	/** Describe a claim, and note that its row must be deleted one day. */
+	private FenceClaim begin(String resource, FencingToken token) {
+		FenceClaim claim = new FenceClaim(resource, token, this.namespace, equals(this.senders));
+		this.oldRows.use(claim.key());
+		this.housekeeping.begin();
+		return claim;
+	}
+
+	Housekeeping housekeeping() {
+		return this.housekeeping;
+	}
+
+	private boolean claimAndCommit(FenceTable table, String resource, FencingToken token) {
+		use(table, () -> table.claim(begin(resource, token), true));
 		return true;
 	}
 
@@ -234,14 +277,14 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	@Override
 	public void checkCommits(String resource, FencingToken token) {
-		if (this.table.obtain().hasNewer(InnerCommits.of(resource), token)) {
+		if (this.table.obtain().hasNewer(new FenceClaim(InnerCommits.of(resource), token, this.namespace, true))) {
 			recordCommit(resource, token); // explains the refusal
 		}
 	}
 
 	@Override
 	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
-		return TrailingWrites.commit(this.dataSource, tokens.isEmpty() ? null : (transaction) -> tokens
+		return TrailingWrites.commit(this.dataSource, this.tables, tokens.isEmpty() ? null : (transaction) -> tokens
 			.forEach((resource, token) -> claimInTransaction(transaction, resource, token, false)));
 	}
 
@@ -271,8 +314,8 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 */
 	@Override
 	public boolean readsAfterClaim() {
-		return this.table.obtain().dialect() == JdbcDialect.MYSQL || withConnection(
-				(connection) -> connection.getTransactionIsolation() <= Connection.TRANSACTION_READ_COMMITTED);
+		JdbcSession session = this.table.obtain().session();
+		return session.dialect().has(SqlTrait.SNAPSHOT_AT_FIRST_READ) || !session.keepsSnapshot();
 	}
 
 	/**
@@ -283,7 +326,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 */
 	@Override
 	public boolean keepsFirstClaim() {
-		return this.table.obtain().dialect() == JdbcDialect.POSTGRESQL;
+		return this.table.obtain().session().dialect().has(SqlTrait.ABORTS_ON_ERROR);
 	}
 
 	@Override
@@ -317,7 +360,18 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public String createStatement() {
-		return inspect(JdbcDialect::of).createStatement("fence");
+		return TableKind.FENCE.create(inspect((connection) -> JdbcSession.database(connection, this.tables)));
+	}
+
+	/**
+	 * Explain that the table is missing.
+	 * @param consequence what that means for the application
+	 * @return the name of the table, the consequence, and how to create the table
+	 * @throws DataAccessException if the database does not answer
+	 */
+	public String describeMissingTable(String consequence) {
+		return "the table %s is missing: %s. %s".formatted(TableKind.FENCE.name(this.tables), consequence,
+				TableKind.FENCE.creationRemedy(inspect((connection) -> JdbcSession.database(connection, this.tables))));
 	}
 
 	/**
@@ -348,16 +402,17 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public void requireTable() {
-		use(this.dataSource, FenceTable::require);
+		FenceTable found = this.table.obtain();
+		use(found, found::require);
 	}
 
 	/**
-	 * Return what the guard rests on. Asks the database four times.
+	 * Return what the guard rests on. Asks the database.
 	 * @return the assumptions, most important first
 	 */
 	public List<Assumption> assumptions() {
-		Assumption table = Assumption.unchecked("The table lock_fence can be used")
-			.withRisk("locks for CORRECTNESS are not granted", "lock.fencing.jdbc.initialize-schema=always");
+		Assumption table = Assumption.unchecked("The table " + TableKind.FENCE.name(this.tables) + " can be used")
+			.withRisk("locks for CORRECTNESS are not granted", TableKind.FENCE.property() + "=always");
 		try {
 			requireTable();
 			table = table.withEvidence(true, "");
@@ -365,42 +420,47 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		catch (RuntimeException ex) {
 			boolean missing = ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable();
 			table = table.withEvidence(missing ? Boolean.FALSE : null, String.valueOf(ex.getMessage()));
+			if (ex.getCause() instanceof UnusableTableException unusable) {
+				table = table.withRisk(table.risk(),
+						unusable.remedy(TableKind.FENCE, this.table.obtain().session().database()));
+			}
 		}
-		Assumption durability = DatabaseAssumptions.durability(this.autoCommit);
-		return List.of(table, DatabaseAssumptions.isolation(this.autoCommit),
-				durability.withRisk("the guard forgets a token, and accepts an older holder", durability.remedy()),
-				DatabaseAssumptions.idleTimeout(this.autoCommit));
+		Assumption durability = DatabaseAssumptions.durability(() -> this.autoCommit);
+		return Stream.concat(
+				Stream.of(table, DatabaseAssumptions.isolation(this.autoCommit),
+						durability.withRisk("the guard forgets a token, and accepts an older holder",
+								durability.remedy()),
+						DatabaseAssumptions.idleTimeout(this.autoCommit)),
+				DatabaseAssumptions.untested(() -> this.autoCommit))
+			.toList();
 	}
 
 	private void claimInTransaction(DataSource transaction, String resource, FencingToken token, boolean hasRead) {
+		FenceTable table = transaction.equals(this.dataSource) ? this.table.obtain() : table(transaction);
 		try {
-			use(transaction, (table) -> table.claimInTransaction(resource, token, hasRead));
+			use(table, () -> table.claimInTransaction(begin(resource, token), hasRead));
 		}
-		catch (QueryTimeoutException ex) {
+		catch (QueryTimeoutException | RowBlockedException ex) {
 			throw timedOut(resource, ex);
 		}
 	}
 
 	private FenceTable table(DataSource connections) {
-		JdbcTemplate jdbc = new JdbcTemplate(connections);
-		FenceTable created = new FenceTable(jdbc, this.namespace, this.owners, equals(this.senders));
-		// H2 would keep the timeout on the connection. Its own lock timeout ends a wait
-		if (created.dialect() != JdbcDialect.H2) {
-			jdbc.setQueryTimeout((int) Math.ceil(this.claimTimeout.toNanos() / 1e9));
-		}
-		return created;
+		return table(new JdbcSession(connections, JdbcSession.database(connections, this.tables), this.claimTimeout));
 	}
 
-	private void use(DataSource connections, Consumer<FenceTable> statements) {
-		FenceTable table = connections.equals(this.dataSource) ? this.table.obtain() : table(connections);
+	private FenceTable table(JdbcSession session) {
+		return new FenceTable(session, this.owners, this.recent);
+	}
+
+	private void use(FenceTable table, Runnable statements) {
 		try {
-			statements.accept(table);
+			statements.run();
 		}
-		catch (BadSqlGrammarException ex) {
-			throw new LockUnavailableException(("The table lock_fence, which remembers fencing tokens, %s. "
-					+ "Set lock.fencing.jdbc.initialize-schema=always, or run: %s")
-				.formatted(LockFailure.isMissingTable(ex.getSQLException()) ? "is missing"
-						: "cannot be used: " + ex.getMessage(), table.dialect().createStatement("fence")),
+		catch (UnusableTableException ex) {
+			throw new LockUnavailableException(
+					"The table %s, which remembers fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
+							ex.problem(), ex.remedy(TableKind.FENCE, table.session().database())),
 					ex, false);
 		}
 	}

@@ -1,16 +1,16 @@
 package org.lockspring.jdbc;
 
-import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -26,17 +26,16 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.TokenLimit;
+import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.dao.DataAccessException;
 
 /**
- * Locks in the table {@code lock_entry} of a relational database: PostgreSQL, MySQL,
- * MariaDB and H2.
+ * Locks in the table {@code lock_entry} of a relational database that has a
+ * {@link org.lockspring.sql.SqlDialect}.
  * <p>
- * One statement acquires a lock, and one statement releases it. Each of them uses a
+ * One to three statements acquire a lock, and one releases it. Each of them uses a
  * connection and a transaction of its own, even if the caller has an open transaction.
  * Only the database's clock decides whether a row has expired. The token is a counter in
  * the lock's row and is never below that clock in microseconds: it rises as long as the
@@ -51,20 +50,13 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 
 	private static final Log logger = LogFactory.getLog(JdbcLockBackend.class);
 
-	private final DataSource dataSource;
-
-	private final UnaryOperator<DataSource> connections;
-
-	private final Duration timeout;
-
-	private final LockHousekeeping housekeeping;
+	private final Housekeeping housekeeping;
 
 	/**
-	 * The tables by the data source behind all proxies. There is only one, unless a
-	 * routing data source chooses a database for each tenant. An entry keeps its table,
-	 * because the thread that renews or releases it may have no tenant.
+	 * An entry keeps its table, because the thread that renews or releases it may have no
+	 * tenant.
 	 */
-	private final Map<DataSource, LockTable> tables = Collections.synchronizedMap(new IdentityHashMap<>());
+	private final RoutedDatabases<LockTable> tables;
 
 	/**
 	 * The tables of the attempts that the database has not answered. The thread that
@@ -97,19 +89,30 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 	 */
 	public JdbcLockBackend(DataSource dataSource, UnaryOperator<DataSource> connections, Duration retention,
 			Duration timeout) {
+		this(dataSource, LockTables.DEFAULT, connections, retention, timeout);
+	}
+
+	/**
+	 * Create a backend with another table or dialect. Does not connect.
+	 * @param dataSource as in the other constructors
+	 * @param tables the name of the table, and the dialects
+	 * @param connections as in the other constructors
+	 * @param retention as in the other constructors
+	 * @param timeout as in the other constructors
+	 */
+	public JdbcLockBackend(DataSource dataSource, LockTables tables, UnaryOperator<DataSource> connections,
+			Duration retention, Duration timeout) {
 		requirePositive("lock.jdbc.retention", retention, "7d");
 		requirePositive("lock.jdbc.timeout", timeout, "5s");
-		this.dataSource = withoutProxies(dataSource);
-		this.connections = connections;
-		this.timeout = timeout;
+		this.tables = new RoutedDatabases<>(dataSource, connections,
+				(target, own) -> new LockTable(own, timeout, tables));
 		try {
 			table("Locks cannot be used");
 		}
 		catch (LockUnavailableException ex) {
 			logger.debug("The database of the locks depends on the calling thread", ex);
 		}
-		this.housekeeping = new LockHousekeeping(
-				() -> List.copyOf(this.tables.values()).forEach((table) -> table.deleteOld(retention)));
+		this.housekeeping = new Housekeeping(() -> this.tables.all().forEach((table) -> table.deleteOld(retention)));
 	}
 
 	private static void requirePositive(String property, Duration value, String example) {
@@ -119,31 +122,21 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 		}
 	}
 
-	/** Remove the proxies that only choose when to connect, and for which transaction. */
-	private static DataSource withoutProxies(DataSource dataSource) {
-		DataSource target = dataSource;
-		while (target instanceof TransactionAwareDataSourceProxy || target instanceof LazyConnectionDataSourceProxy) {
-			target = Objects.requireNonNull(((DelegatingDataSource) target).getTargetDataSource());
-		}
-		return target;
-	}
-
 	/**
 	 * Return the table of the database that the calling thread uses. Does not connect.
 	 * @param failure the start of the message if the data source cannot choose a database
 	 */
 	private LockTable table(String failure) {
-		DataSource target = this.dataSource;
-		while (target instanceof AbstractRoutingDataSource routing) {
-			try {
-				target = withoutProxies(AutoCommitDataSource.route(routing));
-			}
-			catch (SQLException ex) {
-				throw LockFailure.translate(ex, failure, null);
-			}
+		try {
+			return this.tables.current();
 		}
-		return this.tables.computeIfAbsent(target,
-				(found) -> new LockTable(this.connections.apply(found), this.timeout));
+		catch (DataAccessException ex) {
+			throw LockFailure.translate(ex, failure, null);
+		}
+	}
+
+	Housekeeping housekeeping() {
+		return this.housekeeping;
 	}
 
 	@Override
@@ -158,7 +151,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 
 	@Override
 	public boolean supportsProbe() {
-		return AutoCommitDataSource.hasRoute(this.dataSource);
+		return this.tables.hasRoute();
 	}
 
 	@Override
@@ -175,13 +168,9 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 		this.housekeeping.begin();
 		LockTable table = table("Lock " + attempt.description() + " could not be acquired");
 		try {
-			boolean transferable = !(this.dataSource instanceof AbstractRoutingDataSource);
-			return CompletableFuture.completedFuture(table.acquire(attempt, predecessor, transferable));
+			return CompletableFuture.completedFuture(table.acquire(attempt, predecessor, !this.tables.isRouting()));
 		}
 		catch (LockUnavailableException ex) {
-			if (LockFailure.isAnswered(ex)) {
-				return CompletableFuture.completedFuture(new Acquisition.Refused(ex));
-			}
 			this.unanswered.put(attempt, table);
 			throw ex;
 		}
@@ -220,27 +209,17 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
-		Assumption noFailover = Assumption
-			.unchecked("The database does not fail over to a standby that lacks the newest rows")
-			.withEarlyEnd(mode,
-					"PostgreSQL: ALTER SYSTEM SET synchronous_standby_names = '*'; SELECT pg_reload_conf()");
-		Assumption application = Assumption.ofApplication(mode);
-		return (mode == LockMode.EFFICIENCY) ? List.of(application, durability(mode), noFailover) : List.of(application,
-				Assumption
-					.unchecked("The lock's row survives, or the database's clock does not step back behind its token")
-					.withRisk("tokens repeat, and a stalled holder overwrites newer data", "chronyc tracking"),
-				durability(mode), noFailover);
-	}
-
-	private Assumption durability(LockMode mode) {
-		Assumption durability;
-		try {
-			durability = table("The settings are not known").durability();
+		Supplier<AutoCommitDataSource> database = () -> table("The settings are not known").database();
+		List<Assumption> all = new ArrayList<>(List.of(Assumption.ofApplication(mode)));
+		DatabaseAssumptions.untested(database).forEach(all::add);
+		if (mode == LockMode.CORRECTNESS) {
+			all.add(Assumption
+				.unchecked("The lock's row survives, or the database's clock does not step back behind its token")
+				.withRisk("tokens repeat, and a stalled holder overwrites newer data", "chronyc tracking"));
 		}
-		catch (LockUnavailableException ex) {
-			durability = DatabaseAssumptions.DURABILITY.withEvidence(null, String.valueOf(ex.getMessage()));
-		}
-		return durability.withEarlyEnd(mode, durability.remedy());
+		Stream.of(DatabaseAssumptions.durability(database), DatabaseAssumptions.replication(database))
+			.forEach((assumption) -> all.add(assumption.withEarlyEnd(mode, assumption.remedy())));
+		return List.copyOf(all);
 	}
 
 	/**
@@ -248,20 +227,10 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 	 * locks. Waits up to 1 s for a deletion that is running.
 	 */
 	@Override
-	@SuppressWarnings("ReferenceEquality") // a pool of our own is another object
 	public void close() {
 		this.housekeeping.close();
-		this.tables.forEach((target, table) -> {
-			table.close();
-			if (table.dataSource() != target && table.dataSource() instanceof AutoCloseable pool) {
-				try {
-					pool.close();
-				}
-				catch (Exception ex) {
-					logger.debug("A connection pool of the locks cannot be closed", ex);
-				}
-			}
-		});
+		this.tables.all().forEach(LockTable::close);
+		this.tables.closePools();
 	}
 
 }

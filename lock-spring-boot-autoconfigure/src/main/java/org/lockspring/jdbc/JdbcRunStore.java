@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -26,13 +25,13 @@ import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.NotLockedException.Kind;
+import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.OldRows;
+import org.lockspring.sql.SqlDatabase;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.BadSqlGrammarException;
-import org.springframework.jdbc.core.ConnectionCallback;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -43,7 +42,8 @@ import org.springframework.util.function.SingletonSupplier;
  * with the first statement. A second run for the same name and period waits there until
  * the first one has ended, and is refused if that has committed.
  * <p>
- * Supports PostgreSQL, MySQL, MariaDB and H2. Does not support JTA transactions.
+ * Supports the databases that have a {@link org.lockspring.sql.SqlDialect}. Does not
+ * support JTA transactions.
  *
  * @since 0.1.0
  */
@@ -55,14 +55,14 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 	private final DeclaredTransactions transactions;
 
-	private final int timeout;
+	private final OldRows oldRows = RunTable.oldRows();
 
 	/** The table in the transactions of the application. */
 	private final SingletonSupplier<RunTable> table;
 
 	private final AutoCommitDataSource autoCommit;
 
-	private final LockHousekeeping housekeeping;
+	private final Housekeeping housekeeping;
 
 	/**
 	 * Create a store. Does not connect.
@@ -76,36 +76,36 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	 * s. Runs without an end are never forgotten
 	 */
 	public JdbcRunStore(DataSource dataSource, BeanFactory beanFactory, Duration timeout, Duration retention) {
+		this(dataSource, LockTables.DEFAULT, beanFactory, timeout, retention);
+	}
+
+	/**
+	 * Create a store with another table or dialect. Does not connect.
+	 * @param dataSource as in the other constructor
+	 * @param tables the name of the table, and the dialects
+	 * @param beanFactory as in the other constructor
+	 * @param timeout as in the other constructor
+	 * @param retention as in the other constructor
+	 */
+	public JdbcRunStore(DataSource dataSource, LockTables tables, BeanFactory beanFactory, Duration timeout,
+			Duration retention) {
 		if (retention.toSeconds() < 1) {
 			throw new InvalidLockDefinitionException("lock.once.retention", retention + " is below one second",
 					"Set it for example to 90d");
 		}
 		this.dataSource = dataSource;
-		this.transactions = new DeclaredTransactions(dataSource, beanFactory,
+		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
 				"its attribute 'once' lets the method's own transaction remember that the work is done");
-		this.timeout = (int) Math.ceil(timeout.toNanos() / 1e9);
-		this.table = SingletonSupplier.of(() -> table(dataSource, Objects
-			.requireNonNull(new JdbcTemplate(dataSource).execute((ConnectionCallback<JdbcDialect>) JdbcDialect::of))));
-		this.autoCommit = new AutoCommitDataSource(dataSource, timeout);
-		this.housekeeping = new LockHousekeeping(() -> deleteOld(retention));
-	}
-
-	private RunTable table(DataSource connections, JdbcDialect dialect) {
-		JdbcTemplate jdbc = new JdbcTemplate(connections);
-		// H2 would apply the timeout to the connection, and keep it there
-		jdbc.setQueryTimeout((dialect != JdbcDialect.H2) ? this.timeout : -1);
-		return new RunTable(new NamedParameterJdbcTemplate(jdbc), dialect);
+		this.table = SingletonSupplier
+			.of(() -> new RunTable(new JdbcSession(dataSource, JdbcSession.database(dataSource, tables), timeout)));
+		this.autoCommit = new AutoCommitDataSource(dataSource, timeout, tables);
+		this.housekeeping = new Housekeeping(() -> deleteOld(retention));
 	}
 
 	@Override
 	public Instant now() {
-		return call(() -> {
-			RunTable table = this.table.obtain();
-			Long micros = table.jdbc()
-				.getJdbcTemplate()
-				.queryForObject(table.dialect().withClock("SELECT {now}"), Long.class);
-			return Instant.EPOCH.plus(Objects.requireNonNull(micros), ChronoUnit.MICROS);
-		});
+		return call(() -> Instant.EPOCH.plus(this.table.obtain().session().query("{clock}").get(0).number(0),
+				ChronoUnit.MICROS));
 	}
 
 	/**
@@ -123,7 +123,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	@Override
 	public <T extends @Nullable Object> T execute(Call call, LockRun run, Section<T> work, Function<LockRun, T> done)
 			throws Throwable {
-		this.housekeeping.begin();
+		use(run);
 		for (int attempts = 1; true; attempts++) {
 			Attempt attempt = new Attempt(run);
 			try {
@@ -133,7 +133,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 				if (ex.reason() instanceof WorkAlreadyDoneException found) {
 					return done.apply(found.getRun());
 				}
-				if (!ex.isRepeatable(false, attempts)) {
+				if (!ex.isFirst() || ex.kind() != Kind.CONFLICT || attempts == NotLockedException.MAX_CONFLICTS) {
 					throw ex.reason();
 				}
 			}
@@ -148,8 +148,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 							+ "caller has an open transaction",
 					"Call the method outside of transactions, or remove repeatFailed = false");
 		}
-		this.housekeeping.begin();
-		return call(() -> this.autoCommit.call((dialect) -> table(this.autoCommit, dialect).add(run)));
+		use(run);
+		return call(() -> this.autoCommit.call((session) -> new RunTable(session).add(run)));
 	}
 
 	@Override
@@ -165,8 +165,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	private void updateLater(LockRun run, Consumer<RunTable> statements) {
 		this.housekeeping.execute(() -> {
 			try {
-				call(() -> this.autoCommit.call((dialect) -> {
-					statements.accept(table(this.autoCommit, dialect));
+				call(() -> this.autoCommit.call((session) -> {
+					statements.accept(new RunTable(session));
 					return true;
 				}));
 			}
@@ -187,13 +187,26 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		this.transactions.validate(call);
 	}
 
+	/**
+	 * Check that the table exists.
+	 * @throws LockUnavailableException if it does not exist or cannot be used, or if the
+	 * database does not answer
+	 */
+	public void requireTable() {
+		call(() -> this.table.obtain().session().query("SELECT name FROM lock_run WHERE 1 = 0"));
+	}
+
+	private void use(LockRun run) {
+		this.oldRows.use(run.key());
+		this.housekeeping.begin();
+	}
+
 	private void deleteOld(Duration retention) {
-		try {
-			RunTable.deleteOld(this.autoCommit, now().minus(retention));
-		}
-		catch (LockUnavailableException ex) {
-			logger.debug("The old rows of lock_run cannot be deleted yet", ex);
-		}
+		RunTable.deleteOld(this.autoCommit, this.oldRows, now().minus(retention));
+	}
+
+	Housekeeping housekeeping() {
+		return this.housekeeping;
 	}
 
 	private <T extends @Nullable Object> T call(Supplier<T> statements) {
@@ -206,11 +219,11 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	private LockUnavailableException unavailable(DataAccessException ex) {
-		if (ex instanceof BadSqlGrammarException) {
-			return new LockUnavailableException(
-					"The table lock_run, which remembers the work that is done once, cannot be used: %s. "
-						.formatted(ex.getMessage()) + "Set lock.once.initialize-schema=always, or run: "
-							+ this.table.obtain().dialect().createStatement("run"),
+		if (ex instanceof UnusableTableException unusable) {
+			SqlDatabase database = this.table.obtain().session().database();
+			return new LockUnavailableException("The table %s, which remembers the work that is done once, %s. %s"
+				.formatted(TableKind.RUN.name(database.tables()), unusable.problem(),
+						unusable.remedy(TableKind.RUN, database)),
 					ex, false);
 		}
 		return new LockUnavailableException(
@@ -254,8 +267,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 				}
 			}
 			catch (DataAccessException ex) {
-				throw (LockFailure.isConcurrent(ex) && LockFailure.isConflict(ex))
-						? new NotLockedException(ex, Kind.CONFLICT, first)
+				throw LockFailure.isConflict(ex) ? new NotLockedException(ex, Kind.CONFLICT, first)
 						: new NotLockedException(unavailable(ex), Kind.FAILED, first);
 			}
 			TransactionSynchronizationManager.registerSynchronization(this);

@@ -1,28 +1,27 @@
 package org.lockspring.jdbc;
 
-import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
-import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
-import org.lockspring.fencing.FencingToken;
-import org.lockspring.jdbc.NotLockedException.Kind;
+import org.lockspring.backend.TransactionLocks.Call;
+import org.lockspring.backend.TransactionLocks.Section;
+import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -33,12 +32,15 @@ import org.springframework.util.function.SingletonSupplier;
  * The transaction has the attributes that the locked method declares, and the method
  * joins it. Without a declaration, it is an ordinary transaction.
  * <p>
- * Supports PostgreSQL, MySQL, MariaDB and H2. MySQL and MariaDB round the wait time up to
- * seconds, and MySQL waits for one second at least. Does not support JTA transactions. On
- * H2 at REPEATABLE_READ, a transaction that has read data before it acquires a lock
- * continues to see the old data. On H2, a token can also be smaller than that of an
- * earlier holder whose transaction was rolled back, so do not use it for other resources
- * there.
+ * Callers without an open transaction queue in the process, so that only one of them
+ * waits in the database for each lock. An interrupt ends the wait, in the database within
+ * 1.5 s.
+ * <p>
+ * Supports the databases that have a {@link org.lockspring.sql.SqlDialect}. Does not
+ * support JTA transactions. On H2 at REPEATABLE_READ, a transaction that has read data
+ * before it acquires a lock continues to see the old data. On H2, a token can also be
+ * smaller than that of an earlier holder whose transaction was rolled back, so do not use
+ * it for other resources there.
  *
  * @since 0.1.0
  */
@@ -50,7 +52,14 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 
 	private final SingletonSupplier<LockRows> rows;
 
-	private final LockHousekeeping housekeeping;
+	private final RoutedDatabases<Database> databases;
+
+	/** For a routing data source that chooses only once the transaction begins. */
+	private final Database unrouted;
+
+	private final AutoCommitDataSource autoCommit;
+
+	private final Housekeeping housekeeping;
 
 	/**
 	 * Create the locks. Does not connect.
@@ -60,12 +69,32 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * @param retention how long the row of a lock remains after its last use, above zero
 	 */
 	public JdbcTransactionLocks(DataSource dataSource, BeanFactory beanFactory, Duration retention) {
+		this(dataSource, LockTables.DEFAULT, UnaryOperator.identity(), beanFactory, retention);
+	}
+
+	/**
+	 * Create the locks with another table or dialect. Does not connect.
+	 * @param dataSource as in the other constructor
+	 * @param tables the name of the table, and the dialects
+	 * @param connections maps the data source, or the one that it routes to, to another
+	 * pool for the same database, which this object closes. On MySQL and MariaDB, that
+	 * pool creates the rows that open transactions lock. If it returns its argument,
+	 * transactions insert their rows themselves, and a rollback can delay other keys
+	 * @param beanFactory as in the other constructor
+	 * @param retention as in the other constructor
+	 */
+	public JdbcTransactionLocks(DataSource dataSource, LockTables tables, UnaryOperator<DataSource> connections,
+			BeanFactory beanFactory, Duration retention) {
 		this.dataSource = dataSource;
-		this.transactions = new DeclaredTransactions(dataSource, beanFactory,
+		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
 				"lock.correctness.backend is 'transaction', so the method's own transaction holds its lock");
-		this.rows = SingletonSupplier.of(() -> new LockRows(dataSource));
-		AutoCommitDataSource database = new AutoCommitDataSource(dataSource, Duration.ofSeconds(5));
-		this.housekeeping = new LockHousekeeping(() -> LockTable.deleteOld(database, retention));
+		this.rows = SingletonSupplier.of(() -> new LockRows(dataSource, tables));
+		this.databases = new RoutedDatabases<>(dataSource, connections,
+				(target, own) -> new Database(new KnownRows(target, own, tables), new RowQueues()));
+		this.autoCommit = new AutoCommitDataSource(dataSource, Duration.ofSeconds(5), tables);
+		this.unrouted = new Database(new KnownRows(dataSource, dataSource, tables), new RowQueues());
+		this.housekeeping = new Housekeeping(
+				() -> this.databases.all().forEach((database) -> database.rows().deleteOld(retention)));
 	}
 
 	@Override
@@ -101,68 +130,26 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 			Section<T> section) throws Throwable {
 		locks.values().forEach(this::validate);
 		this.housekeeping.begin();
-		long start = System.nanoTime();
-		for (int attempts = 1; true; attempts++) {
-			try {
-				return this.transactions.run(call, () -> lock(locks, start), section);
-			}
-			catch (NotLockedException ex) {
-				boolean waits = locks.values().stream().noneMatch((request) -> left(request, start).isZero());
-				if (!ex.isRepeatable(waits, attempts) || Thread.currentThread().isInterrupted()) {
-					throw ex.reason();
-				}
-			}
-		}
+		Database database = (!this.databases.isRouting() || this.databases.hasRoute()) ? this.databases.current()
+				: this.unrouted;
+		RowAcquisition acquisition = new RowAcquisition(locks, this.dataSource, this.rows::obtain, database.rows(),
+				database.queues());
+		return acquisition.run(() -> this.transactions.run(call, acquisition::lock, section));
 	}
 
-	private static Duration left(LockRequest request, long start) {
-		Duration waitTime = Objects.requireNonNull(request.waitTime());
-		Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
-		return (waitTime.compareTo(elapsed) > 0) ? waitTime.minus(elapsed) : Duration.ZERO;
+	Housekeeping housekeeping() {
+		return this.housekeeping;
 	}
 
-	/** Acquire the locks in the current transaction. */
-	private List<FencingToken> lock(SortedMap<String, LockRequest> locks, long start) {
-		if (!OpenTransaction.canWrite(this.dataSource)) {
-			throw new InvalidLockDefinitionException("Lock " + locks.values().iterator().next().description(),
-					"the open transaction '" + TransactionSynchronizationManager.getCurrentTransactionName()
-							+ "' cannot hold it: it is read-only, or it uses " + "another data source than the locks",
-					"Acquire the lock before that transaction begins or in a new one, or set "
-							+ "lock.fencing.jdbc.data-source to its DataSource bean");
-		}
-		boolean first = TransactionAspectSupport.currentTransactionStatus().isNewTransaction();
-		List<FencingToken> tokens = new ArrayList<>();
-		locks.forEach((name, request) -> {
-			try {
-				Duration wait = left(request, start);
-				// Nothing can happen to the locks of a transaction that ends with them
-				tokens.add(new FencingToken((first && !rows().canLoseLocks()) ? rows().lock(name, wait, false)
-						: HeldRows.of(rows(), this.dataSource).lock(name, wait, !first)));
-			}
-			catch (DataAccessException ex) {
-				throw notLocked(request, ex, first);
-			}
-		});
-		return tokens;
-	}
-
-	private LockRows rows() {
-		return this.rows.obtain();
-	}
-
-	private NotLockedException notLocked(LockRequest request, DataAccessException ex, boolean first) {
-		if (!LockFailure.isConcurrent(ex)) {
-			String failure = "Lock %s could not be acquired".formatted(request.description());
-			return new NotLockedException((ex.getCause() instanceof SQLException cause)
-					? LockFailure.translate(cause, failure, rows().dialect()) : ex, Kind.FAILED, first);
-		}
-		if (LockFailure.isConflict(ex)) {
-			return new NotLockedException(ex, Kind.CONFLICT, first);
-		}
-		return new NotLockedException(new LockNotAcquiredException(
-				"Lock %s is held elsewhere and was not obtained within %d ms".formatted(request.description(),
-						Objects.requireNonNull(request.waitTime()).toMillis()),
-				request.key(), null), Kind.BUSY, first);
+	/**
+	 * Return what the locks assume of the database. Asks it.
+	 * @return the assumptions, most important first
+	 */
+	public List<Assumption> assumptions() {
+		return Stream
+			.concat(DatabaseAssumptions.untested(() -> this.autoCommit),
+					Stream.of(DatabaseAssumptions.idleTimeout(this.autoCommit)))
+			.toList();
 	}
 
 	/**
@@ -171,15 +158,20 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public void requireTable() {
-		rows().require();
+		this.rows.obtain().require();
 	}
 
 	/**
-	 * Stop deleting old rows. Waits up to 1 s for a deletion that is running.
+	 * Stop deleting old rows, and close the pools that were created for the locks. Waits
+	 * up to 1 s for a deletion that is running.
 	 */
 	@Override
 	public void close() {
 		this.housekeeping.close();
+		this.databases.closePools();
+	}
+
+	private record Database(KnownRows rows, RowQueues queues) {
 	}
 
 }

@@ -1,24 +1,25 @@
 package org.lockspring.jdbc;
 
-import java.math.BigDecimal;
-import java.math.RoundingMode;
 import java.sql.SQLException;
-import java.sql.Savepoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.RowLock;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlKey;
+import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlText;
+import org.lockspring.sql.SqlTrait;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.core.ConnectionCallback;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.core.namedparam.MapSqlParameterSource;
-import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
-import org.springframework.jdbc.support.GeneratedKeyHolder;
+import org.springframework.dao.DataIntegrityViolationException;
+import org.springframework.dao.DuplicateKeyException;
 
 /**
  * Rows of the table {@code lock_entry} that the current transaction locks. The database
@@ -27,155 +28,111 @@ import org.springframework.jdbc.support.GeneratedKeyHolder;
  */
 final class LockRows {
 
-	// The setting applies to this statement alone
-	private static final String POSTGRESQL = """
-			WITH before AS (SELECT current_setting('lock_timeout') AS timeout)
-			INSERT INTO lock_entry AS held (name, owner, token, expires_at)
-			SELECT :name, '', {now} + 1, 0 FROM before
-			WHERE set_config('lock_timeout', :millis, before.timeout IS NOT NULL) IS NOT NULL
-			ON CONFLICT (name) DO UPDATE SET token = GREATEST(held.token + 1, {now} + 1)
-			RETURNING token, set_config('lock_timeout', (SELECT timeout FROM before), TRUE)""";
-
-	private static final String H2 = """
-			SELECT token FROM FINAL TABLE (
-				MERGE INTO lock_entry AS held USING (VALUES (CAST(:name AS VARCHAR), {now} + 1)) AS asked (name, token)
-				ON held.name = asked.name
-				WHEN MATCHED THEN UPDATE SET token = GREATEST(held.token + 1, asked.token)
-				WHEN NOT MATCHED THEN INSERT (name, owner, token, expires_at) VALUES (asked.name, '', asked.token, 0)
-			)""";
-
-	private static final String MYSQL = """
-			INSERT INTO lock_entry (name, owner, token, expires_at) VALUES (:name, '', LAST_INSERT_ID({now} + 1), 0)
-			ON DUPLICATE KEY UPDATE token = LAST_INSERT_ID(GREATEST(token + 1, {now} + 1))""";
-
 	private static final String FIND = "SELECT token FROM lock_entry WHERE name = :name";
 
 	/** No other holder can begin and end in less time. */
 	private static final Duration SHORTEST_WAIT = Duration.ofMillis(1);
 
-	private final DataSource dataSource;
+	private final JdbcSession session;
 
-	private final NamedParameterJdbcTemplate jdbc;
-
-	private final Map<Integer, NamedParameterJdbcTemplate> waiting = new ConcurrentHashMap<>();
-
-	private final JdbcDialect dialect;
-
-	private final boolean mariaDb;
+	private final SqlDialect dialect;
 
 	/** Create an instance. Connects to the database. */
-	LockRows(DataSource dataSource) {
-		this.dataSource = dataSource;
-		this.jdbc = new NamedParameterJdbcTemplate(dataSource);
-		JdbcTemplate template = this.jdbc.getJdbcTemplate();
-		this.dialect = execute(template, JdbcDialect::of);
-		this.mariaDb = execute(template, (connection) -> connection.getMetaData().getDatabaseProductName())
-			.contains("MariaDB");
-	}
-
-	private static <T> T execute(JdbcTemplate template, ConnectionCallback<T> callback) {
-		return Objects.requireNonNull(template.execute(callback));
+	LockRows(DataSource dataSource, LockTables tables) {
+		this.session = new JdbcSession(dataSource, JdbcSession.database(dataSource, tables));
+		this.dialect = this.session.dialect();
 	}
 
 	/**
 	 * Lock a row, and create it if there is none.
 	 * @param wait how long to wait for another transaction that has locked the row
-	 * @param hasRead whether this transaction may have read data
-	 * @return a token that is larger than those of all earlier holders
-	 * @throws org.springframework.dao.DataAccessException if another transaction has the
-	 * lock, or if it has changed the row since this one has read data
+	 * @param joined whether this transaction has done other work
+	 * @param busy whether another transaction has probably locked the row
+	 * @throws DataAccessException if another transaction has the lock, or if it has
+	 * changed the row since this one has read data
 	 */
-	long lock(String name, Duration wait, boolean hasRead) {
-		long start = System.nanoTime();
-		long token = lockOnce(name, wait, hasRead);
-		// MySQL and MariaDB read the clock before the wait. A holder that came later, but
-		// was first, could have had a larger token and rolled it back. H2 has no other
-		// time than that of the transaction's beginning
-		boolean waited = System.nanoTime() - start > SHORTEST_WAIT.toNanos();
-		return (waited && this.dialect == JdbcDialect.MYSQL) ? lockOnce(name, wait, false) : token;
+	Locked lock(String name, Duration wait, boolean joined, boolean busy, KnownRows known) {
+		// Zero milliseconds would mean no limit to some databases
+		Duration limited = wait.isZero() ? wait
+				: Duration.ofMillis(Math.max(1, Math.min(wait.toMillis(), this.dialect.longestWait().toMillis())));
+		RowLock row = new RowLock(Map.of("name", new SqlKey(name), "millis", limited.toMillis()), limited, joined);
+		if (this.dialect.text(SqlText.ROW_LOCK).isEmpty()) {
+			return select(name, row, known);
+		}
+		List<SqlRow> found = (!busy && known.contains(name) && !this.dialect.text(SqlText.ROW_TRY_LOCK).isEmpty())
+				? this.session.query("{row_try_lock}", row.parameters()) : List.of();
+		if (found.isEmpty()) {
+			found = this.dialect.lock(this.session, SqlText.ROW_LOCK, row);
+		}
+		known.add(name);
+		return new Locked(name, found.get(0).number(0), null);
 	}
 
-	private long lockOnce(String name, Duration wait, boolean hasRead) {
-		MapSqlParameterSource row = new MapSqlParameterSource("name", this.dialect.key(name));
-		return switch (this.dialect) {
-			case POSTGRESQL -> {
-				row.addValue("millis", String.valueOf(Math.max(1, wait.toMillis())));
-				NamedParameterJdbcTemplate waiting = within(wait);
-				yield hasRead ? lockOrContinue(waiting, row) : lock(waiting, POSTGRESQL, row);
+	private Locked select(String name, RowLock row, KnownRows known) {
+		long start = System.nanoTime();
+		// A query that finds no row would lock the gap
+		List<SqlRow> found = (known.contains(name) || !locksGaps())
+				? this.dialect.lock(this.session, SqlText.ROW_SELECT, row) : List.of();
+		if (found.isEmpty()) {
+			try {
+				this.dialect.lock(this.session, SqlText.ROW_INSERT, row);
 			}
-			case H2 -> {
-				Integer before = this.jdbc.queryForObject("SELECT LOCK_TIMEOUT()", row, Integer.class);
-				this.jdbc.getJdbcTemplate().execute("SET LOCK_TIMEOUT " + wait.toMillis());
-				try {
-					yield lock(this.jdbc, H2, row);
-				}
-				finally {
-					this.jdbc.getJdbcTemplate().execute("SET LOCK_TIMEOUT " + before);
-				}
+			catch (DuplicateKeyException ex) {
+				// Another transaction has inserted the row, so it can be locked now
 			}
-			case MYSQL -> lockInMySql(row, wait, hasRead);
-		};
+			found = this.dialect.lock(this.session, SqlText.ROW_SELECT, row);
+		}
+		if (found.isEmpty()) {
+			throw new CannotAcquireLockException("The row of the lock is newer than the transaction's snapshot");
+		}
+		if (found.get(0).number(0) != 0) {
+			known.add(name);
+		}
+		// A statement reads the clock before it waits. A holder that came later, but was
+		// first, could have had a larger token and rolled it back
+		boolean waited = System.nanoTime() - start > SHORTEST_WAIT.toNanos();
+		return new Locked(name, found.get(0).number(0),
+				waited ? this.session.query("{clock}").get(0).number(0) : found.get(0).number(1));
 	}
 
 	/**
-	 * Return a template that gives a statement up after a time, in seconds. The lock
-	 * timeout of PostgreSQL begins anew whenever the row passes to another holder.
+	 * Return whether {@link #token} must check the snapshot. Ask before any row is
+	 * locked.
 	 */
-	private NamedParameterJdbcTemplate within(Duration wait) {
-		return this.waiting.computeIfAbsent(Math.max(1, seconds(wait)), (seconds) -> {
-			JdbcTemplate template = new JdbcTemplate(this.dataSource);
-			template.setQueryTimeout(seconds);
-			return new NamedParameterJdbcTemplate(template);
-		});
+	boolean mayHaveStaleSnapshot() {
+		return this.dialect.mayHaveStaleSnapshot(this.session);
 	}
 
-	private static int seconds(Duration wait) {
-		return BigDecimal.valueOf(wait.toMillis(), 3).setScale(0, RoundingMode.CEILING).intValue();
-	}
-
-	private long lock(NamedParameterJdbcTemplate waiting, String sql, MapSqlParameterSource row) {
-		return Objects.requireNonNull(waiting.query(this.dialect.withClock(sql), row, (result) -> {
-			result.next();
-			return result.getLong(1);
-		}));
-	}
-
-	/** Lock a row. An error would end the transaction if there were no savepoint. */
-	private long lockOrContinue(NamedParameterJdbcTemplate waiting, MapSqlParameterSource row) {
-		return execute(this.jdbc.getJdbcTemplate(), (connection) -> {
-			Savepoint before = connection.setSavepoint();
-			try {
-				long token = lock(waiting, POSTGRESQL, row);
-				connection.releaseSavepoint(before);
-				return token;
-			}
-			catch (DataAccessException ex) {
-				connection.rollback(before);
-				throw ex;
-			}
-		});
-	}
-
-	private long lockInMySql(MapSqlParameterSource row, Duration wait, boolean hasRead) {
-		String prefix = this.mariaDb ? "SET STATEMENT innodb_lock_wait_timeout=" + seconds(wait) + " FOR " : "";
-		NamedParameterJdbcTemplate waiting = this.mariaDb ? this.jdbc : within(wait);
-		if (hasRead && execute(this.jdbc.getJdbcTemplate(), MySqlSnapshot::mayExist)) {
-			// This database lets a transaction change newer rows than those that it reads
-			List<Long> snapshot = this.jdbc.queryForList(FIND, row, Long.class);
-			if (!snapshot.equals(waiting.queryForList(prefix + FIND + " FOR UPDATE", row, Long.class))) {
-				throw new CannotAcquireLockException("Another holder has changed data since the transaction read some. "
-						+ "Acquire the lock before the transaction begins, or run the transaction again");
-			}
+	/**
+	 * Return a token that is larger than those of all earlier holders. Call it after the
+	 * last wait, because the check takes a snapshot if there is none yet.
+	 * @param checked whether the transaction {@link #mayHaveStaleSnapshot}
+	 * @throws CannotAcquireLockException if the snapshot lacks the work of the last
+	 * holder
+	 */
+	long token(Locked row, boolean joined, boolean checked) {
+		if (row.clock() == null) {
+			return row.token();
 		}
-		GeneratedKeyHolder token = new GeneratedKeyHolder();
-		waiting.update(prefix + this.dialect.withClock(MYSQL), row, token);
-		return ((Number) token.getKeyList().get(0).values().iterator().next()).longValue();
+		if (checked && row.token() != 0 && !isLocked(row.name(), row.token())) {
+			throw new CannotAcquireLockException("Another holder has changed data since the transaction read some. "
+					+ "Acquire the lock before the transaction begins, or run the transaction again");
+		}
+		if (row.token() == Long.MAX_VALUE) {
+			throw new DataIntegrityViolationException("Overflow",
+					new SQLException("The token is out of range", LockFailure.OUT_OF_RANGE));
+		}
+		long token = Math.max(row.token(), row.clock()) + 1;
+		this.dialect.lock(this.session, SqlText.ROW_UPDATE,
+				new RowLock(Map.of("name", new SqlKey(row.name()), "token", token), Duration.ZERO, joined));
+		return token;
 	}
 
-	/** Return whether the current transaction still has the lock. */
+	/** Return whether the current transaction sees a token in the row of a lock. */
 	boolean isLocked(String name, long token) {
-		return this.jdbc.queryForList(FIND, new MapSqlParameterSource("name", this.dialect.key(name)), Long.class)
-			.contains(token);
+		return this.session.query(FIND, Map.of("name", new SqlKey(name)))
+			.stream()
+			.anyMatch((row) -> row.number(0) == token);
 	}
 
 	/**
@@ -184,11 +141,15 @@ final class LockRows {
 	 * further statements.
 	 */
 	boolean canLoseLocks() {
-		return this.dialect != JdbcDialect.POSTGRESQL;
+		return !this.dialect.has(SqlTrait.ABORTS_ON_ERROR);
 	}
 
-	JdbcDialect dialect() {
-		return this.dialect;
+	boolean locksGaps() {
+		return this.dialect.has(SqlTrait.LOCKS_GAPS);
+	}
+
+	SqlDatabase database() {
+		return this.session.database();
 	}
 
 	/**
@@ -197,12 +158,21 @@ final class LockRows {
 	 */
 	void require() {
 		try {
-			this.jdbc.queryForList("SELECT token FROM lock_entry WHERE 1 = 0", Map.of());
+			this.session.query("SELECT token FROM lock_entry WHERE 1 = 0");
 		}
 		catch (DataAccessException ex) {
-			throw (ex.getCause() instanceof SQLException cause)
-					? LockFailure.translate(cause, "Locks cannot be used", this.dialect) : ex;
+			throw LockFailure.translate(ex, "Locks cannot be used", database());
 		}
+	}
+
+	/**
+	 * A locked row.
+	 *
+	 * @param token the token in the row; zero if nobody has held the lock
+	 * @param clock the time after the wait; {@code null} if the token is already that of
+	 * this transaction
+	 */
+	record Locked(String name, long token, @Nullable Long clock) {
 	}
 
 }

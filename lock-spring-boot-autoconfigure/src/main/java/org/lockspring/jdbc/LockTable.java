@@ -1,11 +1,9 @@
 package org.lockspring.jdbc;
 
-import java.nio.charset.StandardCharsets;
-import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -13,19 +11,20 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.backend.Assumption;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.OldRows;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlKey;
+import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlText;
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.core.ConnectionCallback;
-import org.springframework.jdbc.core.RowMapper;
-import org.springframework.jdbc.core.namedparam.MapSqlParameterSource;
-import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
-import org.springframework.jdbc.support.GeneratedKeyHolder;
 
 /**
  * The table {@code lock_entry} of one database. It has a row for each lock, which expires
@@ -35,6 +34,15 @@ final class LockTable {
 
 	// Without the plain comparison, a database may scan the table and lock all rows
 	private static final String ROW = " WHERE name = :name AND name = {name}";
+
+	private static final String INSERT = "INSERT INTO lock_entry (name, owner, token, expires_at) "
+			+ "VALUES ({name}, :owner, {now} + 1, {now} + :ttl)";
+
+	// No assignment reads a column that another one changes. The database reports an
+	// overflow of the token
+	private static final String TAKE = "UPDATE lock_entry SET owner = :owner, expires_at = {now} + :ttl, "
+			+ "token = token + :increment" + ROW
+			+ " AND token = :token AND (expires_at <= {now} OR owner IN (:owner, :predecessor))";
 
 	private static final String OWN_ROW = ROW + " AND owner = :owner AND token = :token AND expires_at > {now}";
 
@@ -48,87 +56,107 @@ final class LockTable {
 
 	private static final String RAISE = "UPDATE lock_entry SET token = :token" + ROW + " AND token < :token";
 
-	private static final String FIND = "SELECT owner = :owner, token, expires_at - {now}, owner FROM lock_entry "
-			+ "WHERE name = :name";
-
-	private static final RowMapper<Answer> ANSWER = (row, index) -> new Answer(row.getBoolean(1), row.getLong(2),
-			row.getLong(3), row.getString(4));
+	private static final String FIND = "SELECT owner, token, expires_at, {now} FROM lock_entry WHERE name = :name";
 
 	// The names are in the order of the primary key
 	private static final String FIND_ALL = "SELECT name, owner, token, expires_at - {now} FROM lock_entry "
-			+ "WHERE name >= :first AND name < :end AND expires_at > {now} ORDER BY name LIMIT :limit";
+			+ "WHERE name >= :first AND name < :end AND expires_at > {now} ORDER BY name {limit}";
 
-	// A token is a time after 2001, and no ttl is that long
-	private static final long MIN_TOKEN = 1_000_000_000_000_000L;
+	private static final Answer NO_ROW = new Answer(false, 0, 0, "");
 
 	private final AutoCommitDataSource database;
 
-	private final NamedParameterJdbcTemplate jdbc;
-
-	private final int timeout;
-
 	private final OwnerColumn owners = new OwnerColumn("lock_entry");
+
+	private final OldRows oldRows = oldRows();
 
 	private final BlockedRequests blocked;
 
 	/** {@code null} if the database has not answered yet. */
-	private volatile @Nullable JdbcDialect dialect;
+	private volatile @Nullable SqlDatabase known;
 
-	private volatile @Nullable RowWait rowWait;
-
-	LockTable(DataSource dataSource, Duration timeout) {
-		this.database = new AutoCommitDataSource(dataSource, timeout);
-		this.jdbc = new NamedParameterJdbcTemplate(this.database);
-		this.timeout = (int) Math.ceil(timeout.toNanos() / 1e9);
+	LockTable(DataSource dataSource, Duration timeout, LockTables tables) {
+		this.database = new AutoCommitDataSource(dataSource, timeout, tables);
 		this.blocked = new BlockedRequests(timeout);
 	}
 
 	/**
 	 * Acquire a lock for the owner of an attempt, or take it over from a predecessor.
 	 * @param transferable whether the next caller uses the same database
+	 * @throws LockUnavailableException if the lock may have been acquired
 	 */
 	Acquisition acquire(LockAttempt attempt, String predecessor, boolean transferable) {
-		Answer answer = this.blocked.await(() -> tryAcquire(attempt, predecessor));
+		this.oldRows.use(attempt.name());
+		Answer answer;
+		try {
+			answer = this.blocked.await(() -> tryOnce((session) -> acquire(session, attempt, predecessor)));
+		}
+		catch (DataAccessException ex) {
+			LockUnavailableException failure = translate(ex,
+					"Lock " + attempt.description() + " could not be acquired");
+			if (LockFailure.isAnswered(ex)) {
+				return new Acquisition.Refused(failure);
+			}
+			throw failure;
+		}
 		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable))
 				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
 						: new Acquisition.Busy(null, null);
 	}
 
-	private Answer tryAcquire(LockAttempt attempt, String predecessor) {
-		return call("Lock " + attempt.description() + " could not be acquired", (dialect) -> {
-			MapSqlParameterSource row = row(dialect, attempt).addValue("ttl", micros(attempt.ttl()))
-				.addValue("predecessor", stored(predecessor));
-			if (dialect == JdbcDialect.MYSQL) {
-				GeneratedKeyHolder keys = new GeneratedKeyHolder();
-				this.jdbc.update(limitWait(dialect.acquire()), row, keys);
-				long key = keys.getKeyList().isEmpty() ? 0
-						: ((Number) keys.getKeyList().get(0).values().iterator().next()).longValue();
-				// A generated key cannot name the holder
-				return (key >= MIN_TOKEN) ? new Answer(true, key, 0, "") : find(dialect, row);
-			}
-			List<Answer> answers = this.jdbc.query(limitWait(dialect.acquire()), row, ANSWER);
-			return answers.isEmpty() ? find(dialect, row) : answers.get(0);
-		});
+	private Answer acquire(JdbcSession session, LockAttempt attempt, String predecessor) {
+		Map<String, Object> row = row(session, attempt);
+		row.put("ttl", micros(attempt.ttl()));
+		row.put("predecessor", this.owners.fit(session, predecessor));
+		String acquire = session.dialect().text(SqlText.ENTRY_ACQUIRE);
+		if (acquire.isEmpty()) {
+			return readAndTake(session, row);
+		}
+		return session.query(limitWait(session, acquire), row)
+			.stream()
+			.findFirst()
+			.map((found) -> new Answer(found.number(0) == 1, found.number(1), found.number(2), found.text(3)))
+			.orElseGet(() -> find(session, row));
+	}
+
+	/** Change the row unless its token has changed since it was read. */
+	private Answer readAndTake(JdbcSession session, Map<String, Object> row) {
+		List<SqlRow> found = session.query(FIND, row);
+		if (found.isEmpty()) {
+			session.insertUnlessPresent(limitWait(session, INSERT), row);
+			return find(session, row);
+		}
+		Answer before = answer(found.get(0), row);
+		boolean own = before.owner.equals(row.get("owner"));
+		if (before.left > 0 && !own && !before.owner.equals(row.get("predecessor"))) {
+			return before;
+		}
+		long increment = own ? 0 : Math.max(1, found.get(0).number(3) + 1 - before.token);
+		row.put("token", before.token);
+		row.put("increment", increment);
+		return (session.update(limitWait(session, TAKE), row) > 0) ? new Answer(true, before.token + increment, 0, "")
+				: find(session, row);
 	}
 
 	List<StoredLock> findAll(String prefix, int limit) {
-		int last = prefix.length() - 1;
-		String end = prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
-		return call("The holders of locks are not known",
-				(dialect) -> this.jdbc.query(dialect.withClock(FIND_ALL),
-						Map.of("first", dialect.key(prefix), "end", dialect.key(end), "limit", limit),
-						(row, index) -> new StoredLock(new String(row.getBytes(1), StandardCharsets.UTF_8),
-								row.getString(2), row.getLong(3), Duration.ofNanos(row.getLong(4) * 1000))));
+		Map<String, Object> range = SqlKey.range(prefix);
+		range.put("rows", Math.max(1, limit));
+		return call("The holders of locks are not known", (session) -> session.query(FIND_ALL, range)).stream()
+			.limit(limit)
+			.map((row) -> new StoredLock(row.text(0), row.text(1), row.number(2),
+					Duration.ofNanos(row.number(3) * 1000)))
+			.toList();
 	}
 
 	private CompletionStage<Ownership> update(String sql, String operation, Entry entry, Duration ttl) {
-		return send("Lock " + entry.attempt.description() + " could not be " + operation, (dialect) -> {
-			MapSqlParameterSource row = row(dialect, entry.attempt).addValue("token", entry.token)
-				.addValue("ttl", micros(ttl));
-			if (this.jdbc.update(limitWait(dialect.withClock(sql)), row) > 0) {
+		return send("Lock " + entry.attempt.description() + " could not be " + operation, (session) -> {
+			Map<String, Object> row = row(session, entry.attempt);
+			row.put("token", entry.token);
+			row.put("ttl", micros(ttl));
+			if (session.update(limitWait(session, sql), row) > 0) {
 				return Ownership.HELD;
 			}
-			Answer found = find(dialect, row);
+			Answer found = find(session, row);
 			if (found.left <= 0) {
 				return Ownership.EXPIRED;
 			}
@@ -142,101 +170,91 @@ final class LockTable {
 	 * @return whether the attempt had acquired it
 	 */
 	CompletionStage<Boolean> abandon(LockAttempt attempt) {
-		return send("Lock " + attempt.description() + " could not be released",
-				(dialect) -> this.jdbc.update(limitWait(dialect.withClock(ABANDON)),
-						row(dialect, attempt).addValue("text", attempt.owner())) > 0);
+		return send("Lock " + attempt.description() + " could not be released", (session) -> {
+			Map<String, Object> row = row(session, attempt);
+			row.put("text", attempt.owner());
+			return session.update(limitWait(session, ABANDON), row) > 0;
+		});
 	}
 
 	/** Raise the token of a lock that was acquired before. */
 	CompletionStage<Integer> raise(String name, long token) {
-		return send("The token of '" + name + "' could not be raised",
-				(dialect) -> this.jdbc.update(limitWait(RAISE), Map.of("name", dialect.key(name), "token", token)));
+		return send("The token of '" + name + "' could not be raised", (session) -> session
+			.update(limitWait(session, RAISE), Map.of("name", new SqlKey(name), "token", token)));
 	}
 
-	/** Delete the rows of locks that were neither acquired nor held for a time. */
-	static void deleteOld(AutoCommitDataSource database, Duration retention) {
+	/** Return the rows of locks that were neither acquired nor held for a time. */
+	static OldRows oldRows() {
 		// The token is the time of the acquisition
-		LockHousekeeping.delete(database, "lock_entry", List.of("name"),
-				"expires_at < {now} - %1$d AND token < {now} - %1$d".formatted(micros(retention)));
+		return new OldRows("lock_entry", List.of("name"), "expires_at < {now} - {micros} AND token < {now} - {micros}");
 	}
 
-	void require() {
-		call("Locks cannot be used",
-				(dialect) -> this.jdbc.queryForList("SELECT token FROM lock_entry WHERE 1 = 0", Map.of()));
-	}
-
-	Assumption durability() {
-		return DatabaseAssumptions.durability(this.database);
+	static void deleteOld(AutoCommitDataSource database, OldRows rows, Duration retention) {
+		database.deleteOld(rows, Map.of("micros", micros(retention)));
 	}
 
 	void deleteOld(Duration retention) {
-		deleteOld(this.database, retention);
+		deleteOld(this.database, this.oldRows, retention);
 	}
 
-	@Nullable DataSource dataSource() {
-		return this.database.getTargetDataSource();
+	void require() {
+		call("Locks cannot be used", (session) -> session.query("SELECT token FROM lock_entry WHERE 1 = 0"));
+	}
+
+	AutoCommitDataSource database() {
+		return this.database;
 	}
 
 	void close() {
 		this.blocked.close();
 	}
 
-	/** Complete a statement that writes a row. Call it once there is a connection. */
-	private String limitWait(String sql) {
-		RowWait known = this.rowWait;
-		if (known == null) {
-			known = Objects
-				.requireNonNull(this.jdbc.getJdbcTemplate().execute((ConnectionCallback<RowWait>) RowWait::of));
-			this.rowWait = known;
-		}
-		return known.limit(sql, this.blocked.allowsWait());
+	private String limitWait(JdbcSession session, String sql) {
+		return session.dialect().limitWait(sql, this.blocked.allowsWait());
 	}
 
 	/** As {@link #call}, but retries in the background while the row is locked. */
-	private <T> CompletionStage<T> send(String failure, Function<JdbcDialect, T> statements) {
-		return this.blocked.send(() -> call(failure, statements));
+	private <T> CompletionStage<T> send(String failure, Function<JdbcSession, T> statements) {
+		return this.blocked.send(() -> tryOnce(statements), (ex) -> translate(ex, failure));
 	}
 
 	/**
 	 * Run statements.
 	 * @param failure the start of the message if the database does not execute them
 	 */
-	private <T> T call(String failure, Function<JdbcDialect, T> statements) {
+	private <T> T call(String failure, Function<JdbcSession, T> statements) {
 		try {
-			return this.database.call((dialect) -> {
-				this.dialect = dialect;
-				// H2 would apply the timeout to the connection, and keep it there
-				this.jdbc.getJdbcTemplate().setQueryTimeout((dialect != JdbcDialect.H2) ? this.timeout : -1);
-				try {
-					return statements.apply(dialect);
-				}
-				catch (DataAccessException ex) {
-					// The data source would keep the connection while it retries
-					throw LockFailure.isBlocked(ex) ? translate(ex, failure) : ex;
-				}
-			});
+			return tryOnce(statements);
 		}
 		catch (DataAccessException ex) {
 			throw translate(ex, failure);
 		}
 	}
 
-	private RuntimeException translate(DataAccessException ex, String failure) {
-		return (ex.getCause() instanceof SQLException cause) ? LockFailure.translate(cause, failure, this.dialect) : ex;
+	private <T> T tryOnce(Function<JdbcSession, T> statements) {
+		return this.database.callUnlessBlocked((session) -> {
+			this.known = session.database();
+			return statements.apply(session);
+		});
 	}
 
-	private Answer find(JdbcDialect dialect, MapSqlParameterSource row) {
-		List<Answer> found = this.jdbc.query(dialect.withClock(FIND), row, ANSWER);
-		return found.isEmpty() ? new Answer(false, 0, 0, "") : found.get(0);
+	private LockUnavailableException translate(DataAccessException ex, String failure) {
+		return LockFailure.translate(ex, failure, this.known);
 	}
 
-	private MapSqlParameterSource row(JdbcDialect dialect, LockAttempt attempt) {
-		return new MapSqlParameterSource("name", dialect.key(attempt.name())).addValue("owner",
-				stored(attempt.owner()));
+	private static Answer find(JdbcSession session, Map<String, Object> row) {
+		List<SqlRow> found = session.query(FIND, row);
+		return found.isEmpty() ? NO_ROW : answer(found.get(0), row);
 	}
 
-	private String stored(String owner) {
-		return this.owners.fit(this.jdbc.getJdbcTemplate(), owner);
+	private static Answer answer(SqlRow found, Map<String, Object> row) {
+		long left = found.number(2) - found.number(3);
+		return new Answer(left > 0 && found.text(0).equals(row.get("owner")), found.number(1), left, found.text(0));
+	}
+
+	private Map<String, Object> row(JdbcSession session, LockAttempt attempt) {
+		return new HashMap<>(
+				Map.of("name", new SqlKey(attempt.name()), "owner", this.owners.fit(session, attempt.owner())));
 	}
 
 	private static long micros(Duration duration) {
@@ -252,7 +270,6 @@ final class LockTable {
 	 * @param owner the owner of the row
 	 */
 	private record Answer(boolean granted, long token, long left, String owner) {
-
 	}
 
 	/**

@@ -5,6 +5,9 @@ package org.lockspring.jdbc;
  */
 final class NotLockedException extends RuntimeException {
 
+	/** How many transactions may fail with a conflict if the caller does not wait. */
+	static final int MAX_CONFLICTS = 5;
+
 	private final RuntimeException reason;
 
 	private final Kind kind;
@@ -32,13 +35,15 @@ final class NotLockedException extends RuntimeException {
 		return this.first || this.kind != Kind.BUSY;
 	}
 
+	Kind kind() {
+		return this.kind;
+	}
+
 	/**
-	 * Return whether another transaction can try again.
-	 * @param waits whether the caller still wants to wait
-	 * @param attempts the number of transactions that have tried
+	 * Return whether the transaction began with the lock, so that another can try again.
 	 */
-	boolean isRepeatable(boolean waits, int attempts) {
-		return this.first && (waits ? this.kind != Kind.FAILED : this.kind == Kind.CONFLICT && attempts < 5);
+	boolean isFirst() {
+		return this.first;
 	}
 
 	enum Kind {

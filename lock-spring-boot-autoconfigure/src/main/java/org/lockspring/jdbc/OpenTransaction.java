@@ -2,6 +2,7 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.Optional;
 
 import javax.sql.DataSource;
@@ -11,7 +12,9 @@ import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -74,6 +77,30 @@ final class OpenTransaction {
 			}
 		}
 		return Optional.empty();
+	}
+
+	static boolean isRollbackOnly(DataSource dataSource) {
+		return TransactionSynchronizationManager.getResource(dataSource) instanceof ConnectionHolder bound
+				&& bound.isRollbackOnly();
+	}
+
+	/**
+	 * Let the commit fail, because a statement of the library has made the database roll
+	 * back. A caller that continues without its lock would commit only its later writes.
+	 */
+	static void preventCommit(DataSource dataSource, SQLException cause) {
+		((ConnectionHolder) Objects.requireNonNull(TransactionSynchronizationManager.getResource(dataSource)))
+			.setRollbackOnly();
+		// JPA does not look at the connection's flag
+		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+
+			@Override
+			public void beforeCommit(boolean readOnly) {
+				throw new UnexpectedRollbackException("The database has rolled back the first part of the transaction "
+						+ "while it waited for a lock. Run the whole transaction again", cause);
+			}
+
+		});
 	}
 
 	/** Return the connection of the open transaction, which must not be closed. */

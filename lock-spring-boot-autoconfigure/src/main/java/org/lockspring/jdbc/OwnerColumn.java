@@ -1,13 +1,10 @@
 package org.lockspring.jdbc;
 
+import java.sql.ResultSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
 import org.lockspring.fencing.StoredOwner;
-import org.springframework.jdbc.core.ConnectionCallback;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.core.ResultSetExtractor;
 
 /**
  * The column {@code owner} of one table, which has 64 or 255 characters, depending on the
@@ -29,22 +26,24 @@ final class OwnerColumn {
 		this.query = "SELECT owner FROM " + table + " WHERE 1 = 0";
 	}
 
-	/** Return an owner as the database behind a template can store it. */
-	String fit(JdbcTemplate jdbc, String owner) {
-		return StoredOwner.fit(owner, width(jdbc));
+	/** Return an owner as the database behind a session can store it. */
+	String fit(JdbcSession session, String owner) {
+		return StoredOwner.fit(owner, width(session));
 	}
 
-	private int width(JdbcTemplate jdbc) {
-		String url = String
-			.valueOf(jdbc.execute((ConnectionCallback<String>) (connection) -> connection.getMetaData().getURL()));
+	int width(JdbcSession session) {
+		String url = session.withConnection((connection) -> String.valueOf(connection.getMetaData().getURL()));
 		Integer known = this.widths.get(url);
 		if (known != null) {
 			return known;
 		}
 		// Not in computeIfAbsent, where callers would wait for each other without a
 		// timeout
-		int width = Objects.requireNonNull(
-				jdbc.query(this.query, (ResultSetExtractor<Integer>) (result) -> result.getMetaData().getPrecision(1)));
+		int width = session.execute(this.query, Map.of(), (statement) -> {
+			try (ResultSet result = statement.executeQuery()) {
+				return result.getMetaData().getPrecision(1);
+			}
+		});
 		// Some drivers report no width for a column without a limit
 		return this.widths.computeIfAbsent(url, (key) -> (width > 0) ? width : Integer.MAX_VALUE);
 	}

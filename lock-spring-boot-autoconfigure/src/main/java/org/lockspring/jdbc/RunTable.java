@@ -1,30 +1,28 @@
 package org.lockspring.jdbc;
 
-import java.nio.charset.StandardCharsets;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
+import org.lockspring.sql.OldRows;
+import org.lockspring.sql.SqlKey;
+import org.lockspring.sql.SqlRow;
 import org.springframework.dao.CannotAcquireLockException;
-import org.springframework.dao.DuplicateKeyException;
-import org.springframework.jdbc.core.namedparam.MapSqlParameterSource;
-import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
 
 /**
  * The table {@code lock_run}. Its primary key, the name and the period, admits one run. A
  * failed run must not keep the next one out, so its period has a prefix. Times are texts,
  * which all databases compare and return in the same way, and people can read.
  */
-record RunTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect) {
+record RunTable(JdbcSession session) {
 
 	private static final DateTimeFormatter MILLIS = new DateTimeFormatterBuilder().appendInstant(3).toFormatter();
 
@@ -33,21 +31,19 @@ record RunTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect) {
 	/** The outcome of a run in an open transaction, which nobody else can see. */
 	private static final String OPEN = "";
 
-	private static final String INSERT = """
-			INSERT INTO lock_run (name, period, period_end, outcome, instance, started_at, millis)
-			VALUES (:name, :period, :periodEnd, :outcome, :instance, :startedAt, :millis)""";
-
-	private static final String COLUMNS = "SELECT name, period, period_end, outcome, instance, started_at, millis "
-			+ "FROM lock_run";
-
 	private static final String ROW = " WHERE name = :name AND period = :period";
 
 	private static final String END = "UPDATE lock_run SET outcome = :outcome, millis = :millis" + ROW
 			+ " AND outcome = :before";
 
 	/** Work can ask for the last run before it, and has added its own already. */
-	private static final String LATEST = COLUMNS
-			+ " WHERE name >= :first AND name < :end AND outcome <> '' ORDER BY started_at DESC, outcome LIMIT :limit";
+	private static final String RUNS = "SELECT name, period, period_end, outcome, instance, started_at, millis "
+			+ "FROM lock_run WHERE name >= :first AND name < :end AND outcome <> :empty ORDER BY started_at DESC";
+
+	// Only this order is that of the index
+	private static final String LATEST = RUNS + " {limit}";
+
+	private static final String LATEST_OF_NAME = RUNS + ", outcome {limit}";
 
 	/**
 	 * Add a run in the open transaction, which must {@link #commit} it. Waits for other
@@ -55,7 +51,7 @@ record RunTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect) {
 	 * @return the committed run that was there before; {@code null} if there was none
 	 */
 	@Nullable LockRun begin(LockRun run) {
-		return add(row(run).addValue("outcome", OPEN));
+		return add(row(run, "outcome", OPEN));
 	}
 
 	/**
@@ -63,7 +59,7 @@ record RunTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect) {
 	 * @return whether the transaction still contains the run
 	 */
 	boolean commit(LockRun run) {
-		return this.jdbc.update(END, row(run).addValue("before", OPEN)) > 0;
+		return this.session.update(END, row(run, "before", OPEN)) > 0;
 	}
 
 	/**
@@ -71,83 +67,71 @@ record RunTable(NamedParameterJdbcTemplate jdbc, JdbcDialect dialect) {
 	 * @return the run that was there before; {@code null} if there was none
 	 */
 	@Nullable LockRun add(LockRun run) {
-		return add(row(run));
+		return add(row(run, "period", run.period()));
 	}
 
-	private @Nullable LockRun add(MapSqlParameterSource row) {
-		try {
-			if (this.jdbc.update(insertUnlessPresent(), row) > 0) {
-				return null;
-			}
+	private @Nullable LockRun add(Map<String, ?> row) {
+		if (this.session.insertUnlessPresent("{run_insert}", row)) {
+			return null;
 		}
-		catch (DuplicateKeyException ex) {
-			// Find the run below
-		}
-		// MySQL and MariaDB would read the snapshot of the transaction
-		String newest = (this.dialect == JdbcDialect.MYSQL) ? " LOCK IN SHARE MODE" : "";
-		return this.jdbc.query(COLUMNS + ROW + newest, row, RunTable::run)
+		return this.session.query("{run_select}", row)
 			.stream()
 			.findFirst()
+			.map(RunTable::run)
 			.orElseThrow(() -> new CannotAcquireLockException("The run is newer than the transaction's snapshot"));
 	}
 
-	/**
-	 * Return a statement without the error of a duplicate key. It would end a transaction
-	 * of PostgreSQL, and the driver of MariaDB would log a WARN for each call that finds
-	 * the work done.
-	 */
-	private String insertUnlessPresent() {
-		return switch (this.dialect) {
-			case POSTGRESQL -> INSERT + " ON CONFLICT (name, period) DO NOTHING";
-			case MYSQL -> INSERT.replaceFirst("INSERT", "INSERT IGNORE");
-			case H2 -> INSERT;
-		};
-	}
-
 	void end(LockRun run) {
-		this.jdbc.update(END, row(run).addValue("before", Outcome.STARTED.name()));
+		this.session.update(END, row(run, "before", Outcome.STARTED.name()));
 	}
 
 	/** Replace the last failure in the period of a run. */
 	void addFailure(LockRun run) {
-		MapSqlParameterSource row = row(run).addValue("period", FAILED + run.period());
-		this.jdbc.update("DELETE FROM lock_run" + ROW, row);
-		this.jdbc.update(INSERT, row);
+		Map<String, ?> row = row(run, "period", FAILED + run.period());
+		this.session.update("DELETE FROM lock_run" + ROW, row);
+		this.session.insertUnlessPresent("{run_insert}", row);
 	}
 
 	List<LockRun> latest(String prefix, int limit) {
-		int last = prefix.length() - 1;
-		String end = prefix.substring(0, last) + (char) (prefix.charAt(last) + 1);
-		return this.jdbc.query(LATEST,
-				Map.of("first", this.dialect.key(prefix), "end", this.dialect.key(end), "limit", limit), RunTable::run);
+		Map<String, Object> range = SqlKey.range(prefix);
+		range.put("rows", Math.max(1, limit));
+		return this.session.query(prefix.endsWith("}") ? LATEST_OF_NAME : LATEST, range)
+			.stream()
+			.map(RunTable::run)
+			.sorted(Comparator.comparing(LockRun::startedAt).reversed().thenComparing((run) -> run.outcome().name()))
+			.limit(limit)
+			.toList();
 	}
 
 	/**
-	 * Delete the runs of periods that have ended before a time, and failures before it.
+	 * Return the runs of periods that have ended before a time, and failures before it.
 	 * Work that is done only once has no end.
 	 */
-	static void deleteOld(AutoCommitDataSource database, Instant time) {
-		LockHousekeeping.delete(database, "lock_run", List.of("name", "period"),
-				"(period_end < '%1$s' OR (period LIKE '%2$s%%' AND started_at < '%1$s'))".formatted(MILLIS.format(time),
-						FAILED));
+	static OldRows oldRows() {
+		return new OldRows("lock_run", List.of("name", "period"),
+				"(period_end < :time OR (period LIKE '" + FAILED + "%' AND started_at < :time))");
 	}
 
-	private MapSqlParameterSource row(LockRun run) {
-		return new MapSqlParameterSource("name", this.dialect.key(run.key())).addValue("period", run.period())
-			.addValue("periodEnd", (run.periodEnd() != null) ? run.periodEnd().toString() : null)
-			.addValue("outcome", run.outcome().name())
-			.addValue("instance", run.instance())
-			.addValue("startedAt", MILLIS.format(run.startedAt()))
-			.addValue("millis", run.duration().toMillis());
+	static void deleteOld(AutoCommitDataSource database, OldRows rows, Instant time) {
+		database.deleteOld(rows, Map.of("time", MILLIS.format(time)));
 	}
 
-	private static LockRun run(ResultSet row, int index) throws SQLException {
-		String periodEnd = row.getString("period_end");
-		return new LockRun(new String(row.getBytes("name"), StandardCharsets.UTF_8),
-				row.getString("period").replace(FAILED, ""), (periodEnd != null) ? Instant.parse(periodEnd) : null,
-				Outcome.valueOf(row.getString("outcome")), row.getString("instance"),
-				Instant.parse(Objects.requireNonNull(row.getString("started_at"))),
-				Duration.ofMillis(row.getLong("millis")));
+	/** Return the parameters for a run, with one more or another value. */
+	private static Map<String, ?> row(LockRun run, String parameter, String value) {
+		Map<String, Object> row = new HashMap<>(Map.of("name", new SqlKey(run.key()), "period", run.period(), "outcome",
+				run.outcome().name(), "instance", run.instance(), "startedAt", MILLIS.format(run.startedAt()), "millis",
+				run.duration().toMillis()));
+		if (run.periodEnd() != null) {
+			row.put("periodEnd", run.periodEnd().toString());
+		}
+		row.put(parameter, value);
+		return row;
+	}
+
+	private static LockRun run(SqlRow row) {
+		return new LockRun(row.text(0), row.text(1).replace(FAILED, ""),
+				row.text(2).isEmpty() ? null : Instant.parse(row.text(2)), Outcome.valueOf(row.text(3)), row.text(4),
+				Instant.parse(row.text(5)), Duration.ofMillis(row.number(6)));
 	}
 
 }

@@ -7,6 +7,8 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlError;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -20,14 +22,12 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  */
 final class TrailingWrites {
 
-	private static final String POSTGRESQL_ABORTED = "25P02";
-
 	private TrailingWrites() {
 	}
 
 	/** End the writes before a new transaction, which could wait for their row locks. */
-	static void end(DataSource dataSource) {
-		if (OpenTransaction.hasCompleted(dataSource) && !commit(dataSource, null)) {
+	static void end(DataSource dataSource, LockTables tables) {
+		if (OpenTransaction.hasCompleted(dataSource) && !commit(dataSource, tables, null)) {
 			new JdbcTemplate(dataSource).execute((ConnectionCallback<Boolean>) (writes) -> {
 				if (!writes.getAutoCommit()) {
 					writes.rollback();
@@ -43,23 +43,23 @@ final class TrailingWrites {
 	 * {@code null} if there is no token to claim
 	 * @return whether there was a commit
 	 */
-	static boolean commit(DataSource dataSource, @Nullable Consumer<DataSource> claims) {
+	static boolean commit(DataSource dataSource, LockTables tables, @Nullable Consumer<DataSource> claims) {
 		if (!OpenTransaction.restoresAutoCommit(dataSource)) {
 			return false;
 		}
 		try {
 			Connection writes = OpenTransaction.connection(dataSource);
-			return !writes.getAutoCommit() && !writes.isReadOnly() && commit(writes, dataSource, claims);
+			return !writes.getAutoCommit() && !writes.isReadOnly() && commit(writes, dataSource, tables, claims);
 		}
 		catch (SQLException ex) {
 			throw new UncategorizedSQLException("Commit the writes of a transaction's callback", null, ex);
 		}
 	}
 
-	private static boolean commit(Connection writes, DataSource dataSource, @Nullable Consumer<DataSource> claims)
-			throws SQLException {
+	private static boolean commit(Connection writes, DataSource dataSource, LockTables tables,
+			@Nullable Consumer<DataSource> claims) throws SQLException {
 		try {
-			if (claims != null && refusesNewerRows(writes)) {
+			if (claims != null && refusesNewerRows(session(writes, tables))) {
 				commitBeside(writes, dataSource, claims);
 				return true;
 			}
@@ -74,7 +74,7 @@ final class TrailingWrites {
 			writes.rollback();
 			// An error that the callback has ignored discards its writes in any case
 			if (((ex instanceof SQLException) ? ex : ex.getCause()) instanceof SQLException cause
-					&& POSTGRESQL_ABORTED.equals(cause.getSQLState())) {
+					&& session(writes, tables).classify(cause) == SqlError.ABORTED) {
 				return false;
 			}
 			throw ex;
@@ -85,9 +85,12 @@ final class TrailingWrites {
 	 * Return whether a valid claim could fail because its row has changed since the
 	 * snapshot.
 	 */
-	private static boolean refusesNewerRows(Connection writes) throws SQLException {
-		return writes.getTransactionIsolation() >= Connection.TRANSACTION_REPEATABLE_READ
-				&& (JdbcDialect.of(writes) != JdbcDialect.MYSQL || MySqlSnapshot.restrictsWrites(writes));
+	private static boolean refusesNewerRows(JdbcSession writes) {
+		return writes.dialect().refusesNewerRows(writes);
+	}
+
+	private static JdbcSession session(Connection writes, LockTables tables) throws SQLException {
+		return new JdbcSession(new SingleConnectionDataSource(writes, true), JdbcSession.database(writes, tables));
 	}
 
 	private static void commitBeside(Connection writes, DataSource dataSource, Consumer<DataSource> claims)

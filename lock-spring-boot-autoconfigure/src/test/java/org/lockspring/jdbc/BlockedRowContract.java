@@ -37,6 +37,8 @@ import org.lockspring.backend.StoredLock;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlKey;
 import org.lockspring.testing.LongTtl;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -81,7 +83,8 @@ abstract class BlockedRowContract {
 	@BeforeEach
 	void createTable() throws SQLException {
 		this.database = freshDatabase();
-		new ResourceDatabasePopulator(new ClassPathResource("schema-lock-" + platform() + ".sql", JdbcDialect.class))
+		new ResourceDatabasePopulator(
+				new ClassPathResource("schema-lock-" + platform() + ".sql", JdbcLockBackend.class))
 			.execute(this.database);
 		this.blocker = this.database.getConnection();
 		this.blocker.setAutoCommit(false);
@@ -124,9 +127,13 @@ abstract class BlockedRowContract {
 	private void block(String name) throws SQLException {
 		try (PreparedStatement select = this.blocker
 			.prepareStatement("SELECT token FROM lock_entry WHERE name = ? FOR UPDATE")) {
-			select.setObject(1, JdbcDialect.of(this.blocker).key(name));
+			select.setObject(1, key(name));
 			assertThat(select.executeQuery().next()).isTrue();
 		}
+	}
+
+	private Object key(String name) throws SQLException {
+		return JdbcSession.database(this.blocker, LockTables.DEFAULT).dialect().parameter(new SqlKey(name));
 	}
 
 	private static LockAttempt attempt(String name) {
@@ -216,7 +223,7 @@ abstract class BlockedRowContract {
 		assumeThat(limitsWaitForInsert()).as("the database can limit the wait for an insert").isTrue();
 		JdbcLockBackend backend = backend(pool(1), LongTtl.VALUE);
 		try (PreparedStatement insert = this.blocker.prepareStatement("INSERT INTO lock_entry VALUES (?, '', 1, 0)")) {
-			insert.setObject(1, JdbcDialect.of(this.blocker).key("new"));
+			insert.setObject(1, key("new"));
 			insert.executeUpdate();
 		}
 		CompletableFuture<Acquisition> acquisition = onOtherThread(() -> backend.acquire(attempt("new")));

@@ -71,7 +71,8 @@ abstract class JdbcFencingGuardContract {
 	@BeforeEach
 	void createTable() {
 		this.database = freshDatabase();
-		new ResourceDatabasePopulator(new ClassPathResource("schema-fence-" + platform() + ".sql", JdbcDialect.class))
+		new ResourceDatabasePopulator(
+				new ClassPathResource("schema-fence-" + platform() + ".sql", JdbcLockBackend.class))
 			.execute(this.database);
 		this.pool = pool(2);
 		this.guard = guard(this.pool, "redis", TIMEOUT);
@@ -384,10 +385,32 @@ abstract class JdbcFencingGuardContract {
 		this.guard.claim("old", token(1));
 		this.guard.claim("new", token(2));
 		this.jdbc.update("UPDATE lock_fence SET updated_at = TIMESTAMP '2001-01-01 00:00:00' WHERE token = 1");
-		FenceTable.deleteOld(new AutoCommitDataSource(this.pool, TIMEOUT), JdbcFencingGuard.DEFAULT_RETENTION);
+		this.guard.housekeeping().clean();
 		assertThat(this.jdbc.queryForList("SELECT token FROM lock_fence", Long.class)).containsExactly(2L);
 		this.guard.claim("old", token(3));
 		assertThat(stored("old")).isEqualTo(3);
+	}
+
+	@Test
+	void eachApplicationDeletesOnlyItsOwnRowsAlsoIfItClaimsOnlyInTransactions() {
+		try (JdbcFencingGuard other = new JdbcFencingGuard(this.pool, "redis", TIMEOUT, Duration.ofDays(1))) {
+			new TransactionTemplate(new JdbcTransactionManager(this.pool)).executeWithoutResult((status) -> {
+				this.guard.claimInTransaction("shop:{a}", token(1), false);
+				this.guard.recordCommit("shop:{a}", token(2));
+				this.guard.claimInTransaction("shop:{b}", token(3), false);
+				this.guard.recordCommit("shop:{b}", token(4));
+			});
+			other.claim("shop2:{a}", token(5));
+			other.recordCommit("shop2:{a}", token(6));
+			other.claim("plain", token(7));
+			this.jdbc.update("UPDATE lock_fence SET updated_at = TIMESTAMP '2001-01-01 00:00:00' WHERE token <> 4");
+			this.guard.housekeeping().clean();
+			assertThat(this.jdbc.queryForList("SELECT token FROM lock_fence", Long.class)).containsExactlyInAnyOrder(3L,
+					4L, 5L, 6L, 7L);
+			other.housekeeping().clean();
+			assertThat(this.jdbc.queryForList("SELECT token FROM lock_fence", Long.class)).containsExactlyInAnyOrder(3L,
+					4L);
+		}
 	}
 
 	@Test

@@ -4,9 +4,11 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TimeZone;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -102,7 +104,7 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 	}
 
 	static void createTable(DataSource database, String platform) {
-		new ResourceDatabasePopulator(new ClassPathResource("schema-lock-" + platform + ".sql", JdbcDialect.class))
+		new ResourceDatabasePopulator(new ClassPathResource("schema-lock-" + platform + ".sql", JdbcLockBackend.class))
 			.execute(database);
 	}
 
@@ -177,11 +179,15 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 	void oneStatementAcquiresAndOneReleases() {
 		CountedStatements counted = new CountedStatements(this.pool);
 		JdbcLockBackend backend = backend(counted.dataSource());
+		// The first request reads the width of the owner column
+		acquire(backend, "first");
+		counted.andReset();
+		Set<String> used = new HashSet<>();
 		for (LockMode mode : LockMode.values()) {
 			for (String name : List.of("new-for-" + mode, "new-for-" + mode, "another-for-" + mode)) {
 				LockAttempt attempt = new LockAttempt(name, UUID.randomUUID().toString(), mode, TTL, "");
 				LockEntry lease = Entries.granted(backend, attempt);
-				assertThat(counted.andReset()).as("to acquire").hasSize(1);
+				assertThat(counted.andReset()).as("to acquire").hasSize(statementsToAcquire(used.add(name)));
 				Entries.renew(lease, TTL);
 				assertThat(counted.andReset()).as("to renew").hasSize(1);
 				release(lease);
@@ -191,6 +197,11 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		acquire(this.backend, "taken");
 		assertThat(isBusy(backend, "taken")).isTrue();
 		assertThat(counted.andReset()).as("to be told that it is busy").hasSizeLessThanOrEqualTo(statementsWhenBusy());
+	}
+
+	/** How many statements it takes to acquire a free lock. */
+	int statementsToAcquire(boolean newRow) {
+		return 1;
 	}
 
 	/** How many statements it takes to learn whose end to wait for. */
@@ -433,7 +444,7 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		this.jdbc.batchUpdate("INSERT INTO lock_entry VALUES (?, 'gone', 1, 0)",
 				IntStream.range(0, 2500).mapToObj((i) -> new Object[] { "old-" + i }).toList());
 		release(acquire(this.backend, "old-0"));
-		new LockTable(this.pool, TIMEOUT).deleteOld(WEEK);
+		this.backend.housekeeping().clean();
 		assertThat(this.jdbc.queryForList("SELECT name FROM lock_entry", String.class))
 			.containsExactlyInAnyOrder("recent", "held", "old-0");
 		assertThat(isBusy(this.backend, "held")).isTrue();

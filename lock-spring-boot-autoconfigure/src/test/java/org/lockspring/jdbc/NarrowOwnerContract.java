@@ -28,6 +28,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -133,7 +134,9 @@ abstract class NarrowOwnerContract {
 	void readingTheWidthTakesNoSnapshot() {
 		JdbcTemplate jdbc = new JdbcTemplate(this.database);
 		new TransactionTemplate(new JdbcTransactionManager(this.database)).executeWithoutResult((status) -> {
-			assertThat(new OwnerColumn("lock_fence").fit(jdbc, OWNER + 1)).hasSize(64);
+			assertThat(new OwnerColumn("lock_fence").fit(
+					new JdbcSession(this.database, JdbcSession.database(this.database, LockTables.DEFAULT)), OWNER + 1))
+				.hasSize(64);
 			guard(new DelegatingDataSource(this.database)).claim("r", token(7, 1));
 			assertThat(jdbc.queryForList("SELECT token FROM lock_fence", Long.class)).containsExactly(7L);
 		});

@@ -22,7 +22,7 @@ class UnsupportedDatabaseTests {
 
 	@BeforeEach
 	void nameTheProduct() throws SQLException {
-		given(this.database.getConnection().getMetaData().getDatabaseProductName()).willReturn("Oracle");
+		given(this.database.getConnection().getMetaData().getDatabaseProductName()).willReturn("Informix");
 	}
 
 	@Test
@@ -43,7 +43,8 @@ class UnsupportedDatabaseTests {
 
 	private static void assertRefused(ThrowingCallable call) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(call)
-			.withMessageContainingAll("'Oracle'", "PostgreSQL, MySQL, MariaDB and H2", "docs/jdbc.md");
+			.withMessageContainingAll("'Informix'", "PostgreSQL, MySQL, MariaDB", "lock.fencing.jdbc.enabled=false",
+					"docs/databases.md");
 	}
 
 }

@@ -42,6 +42,7 @@ import org.lockspring.backend.RunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.RunPeriods;
 import org.lockspring.testing.TestJvm;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -383,8 +384,15 @@ abstract class WorkOnceContract {
 		store.add(new LockRun("jobs:{only}", "forever", null, Outcome.COMMITTED, "first", old, Duration.ZERO));
 		store.add(new LockRun("jobs:{failed}", "failed forever", null, Outcome.FAILED, "first", old, Duration.ZERO));
 		assertThat(lastRun("old")).isEqualTo(run.withKey("old"));
-		RunTable.deleteOld(new AutoCommitDataSource(this.database, Duration.ofSeconds(5)),
-				now.minus(1, ChronoUnit.DAYS));
+		try (JdbcRunStore other = new JdbcRunStore(this.database, new DefaultListableBeanFactory(),
+				Duration.ofSeconds(5), Duration.ofDays(1))) {
+			other.add(run.withKey("other:{old}"));
+			other.housekeeping().clean();
+			assertThat(other.latest("other:{", 10)).isEmpty();
+			assertThat(runs().findLast("old")).as("the run of another application").isPresent();
+			other.add(run);
+			other.housekeeping().clean();
+		}
 		assertThat(runs().findLast("old")).isEmpty();
 		assertThat(runs().findLast("failed")).isEmpty();
 		assertThat(runs().findLast("long")).isPresent();

@@ -1,0 +1,150 @@
+package org.lockspring.autoconfigure;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.core.LockBackends;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.jdbc.JdbcLockBackend;
+import org.lockspring.jdbc.JdbcRunStore;
+import org.lockspring.sql.LockTables;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+
+/**
+ * Checks at startup that annotated methods can use their tables, and names all that they
+ * cannot. A database that does not respond does not stop the application.
+ */
+final class RequiredTables implements SmartInitializingSingleton, AopInfrastructureBean {
+
+	private static final Log logger = LogFactory.getLog(RequiredTables.class);
+
+	private static final String GUARDED = "set lock.fencing.jdbc.data-source to the name of its DataSource bean";
+
+	private final ListableBeanFactory beanFactory;
+
+	private final LockTables tables;
+
+	private boolean checked;
+
+	RequiredTables(ListableBeanFactory beanFactory, LockTables tables) {
+		this.beanFactory = beanFactory;
+		this.tables = tables;
+	}
+
+	/** Check the tables, unless that has been done. */
+	@Override
+	public void afterSingletonsInstantiated() {
+		LockDefinitionValidator definitions = this.beanFactory.getBeanProvider(LockDefinitionValidator.class)
+			.getIfAvailable();
+		if (this.checked || definitions == null) {
+			return;
+		}
+		this.checked = true;
+		List<Unusable> unusable = needs(definitions).flatMap(RequiredTables::check).toList();
+		if (!unusable.isEmpty()) {
+			throw failure(unusable);
+		}
+	}
+
+	private Stream<Need> needs(LockDefinitionValidator definitions) {
+		List<Need> needs = new ArrayList<>();
+		List<String> correctness = definitions.methods(LockMode.CORRECTNESS);
+		bean("distributedLockTransactionCheck", TransactionLockCheck.class)
+			.ifPresent((check) -> needs.add(new Need("lock_entry", correctness, check.locks()::requireTable, GUARDED)));
+		this.beanFactory.getBeanProvider(LockBackends.class).ifAvailable((backends) -> {
+			for (LockMode mode : LockMode.values()) {
+				if (((mode == LockMode.EFFICIENCY) ? backends.efficiency()
+						: backends.correctness()) instanceof JdbcLockBackend jdbc
+						&& this.beanFactory.containsBean("distributedLockTableCheck")) {
+					needs.add(new Need("lock_entry", definitions.methods(mode), jdbc::requireTable,
+							"mark its DataSource bean with @LockDataSource"));
+				}
+			}
+			bean("distributedLockJdbcFencingGuard", JdbcFencingGuard.class)
+				.filter((guard) -> this.beanFactory.containsBean("distributedLockFenceTableCheck"))
+				.ifPresent((guard) -> needs.add(new Need("lock_fence",
+						Stream.concat(correctness.stream(), definitions.fencedMethods().stream()).toList(),
+						guard::requireTable, GUARDED)));
+		});
+		bean("distributedLockSenderOnlyGuard", SenderOnlyGuard.class)
+			.filter((guard) -> SenderOnlyGuard.isAlone(this.beanFactory.getBeanProvider(FencingGuard.class)))
+			.ifPresent((guard) -> needs
+				.add(new Need("lock_fence", definitions.fencedMethods(), guard::requireTable, GUARDED)));
+		bean("distributedLockRunStore", JdbcRunStore.class).ifPresent(
+				(store) -> needs.add(new Need("lock_run", definitions.onceMethods(), store::requireTable, GUARDED)));
+		return needs.stream().filter((need) -> !need.methods().isEmpty());
+	}
+
+	/** Return an auto-configured bean. The application checks those that it declares. */
+	private <T> Optional<T> bean(String name, Class<T> type) {
+		return Optional.of(name)
+			.filter(this.beanFactory::containsBean)
+			.map(this.beanFactory::getBean)
+			.filter(type::isInstance)
+			.map(type::cast);
+	}
+
+	private static Stream<Unusable> check(Need need) {
+		try {
+			need.check().run();
+		}
+		catch (InvalidLockDefinitionException ex) {
+			throw ex;
+		}
+		catch (RuntimeException ex) {
+			if (ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable()) {
+				return Stream.of(new Unusable(need, unavailable));
+			}
+			logger.debug("The database of the table " + need.table() + " does not respond", ex);
+		}
+		return Stream.empty();
+	}
+
+	private InvalidLockDefinitionException failure(List<Unusable> unusable) {
+		List<String> methods = unusable.stream().flatMap((each) -> each.need().methods().stream()).distinct().toList();
+		List<String> names = unusable.stream()
+			.map((each) -> this.tables.rename(each.need().table()))
+			.distinct()
+			.toList();
+		String remedies = unusable.stream()
+			.map((each) -> "%s\n\nIf the table is in another database, %s".formatted(each.failure().getMessage(),
+					each.need().elsewhere()))
+			.distinct()
+			.collect(Collectors.joining("\n\n"));
+		if (names.size() == 1) {
+			return new InvalidLockDefinitionException(methods.toString(), "the locks of these methods need the table "
+					+ names.get(0) + ", which is missing or cannot be used", remedies, unusable.get(0).failure());
+		}
+		return new InvalidLockDefinitionException(methods.toString(),
+				"the locks of these methods need the tables " + String.join(", ", names)
+						+ ", which are missing or cannot be used",
+				(remedies.contains("=always") ? "lock.tables.initialize=always creates all tables.\n\n" : "")
+						+ remedies,
+				unusable.get(0).failure());
+	}
+
+	/**
+	 * A table that methods need.
+	 *
+	 * @param check throws an exception if the table cannot be used
+	 * @param elsewhere how to name the right database, if the table is in another one
+	 */
+	private record Need(String table, List<String> methods, Runnable check, String elsewhere) {
+	}
+
+	private record Unusable(Need need, LockUnavailableException failure) {
+	}
+
+}

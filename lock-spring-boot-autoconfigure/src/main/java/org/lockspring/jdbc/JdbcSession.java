@@ -1,0 +1,245 @@
+package org.lockspring.jdbc;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.sql.Types;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlError;
+import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlSession;
+import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.TransactionSession;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.PreparedStatementCallback;
+import org.springframework.jdbc.support.JdbcUtils;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
+import org.springframework.jdbc.support.SQLExceptionTranslator;
+
+/**
+ * Runs statements on the connection that a data source has for the calling thread. Its
+ * exceptions have the same types on every database: {@link RowBlockedException},
+ * {@link ConcurrencyFailureException}, {@link DuplicateKeyException} and
+ * {@link UnusableTableException}.
+ */
+final class JdbcSession implements TransactionSession {
+
+	private static final SQLExceptionTranslator SPRING = new SQLExceptionSubclassTranslator();
+
+	private final DataSource dataSource;
+
+	private final SqlDatabase database;
+
+	private final JdbcTemplate jdbc;
+
+	/** In seconds; zero for none. */
+	private final int timeout;
+
+	/** Whether the timeout also applies in a transaction that has a longer one. */
+	private final boolean strict;
+
+	/** Create a session without a timeout. */
+	JdbcSession(DataSource dataSource, SqlDatabase database) {
+		this(dataSource, database, 0, false);
+	}
+
+	/** Create a session whose timeout is replaced by that of a transaction. */
+	JdbcSession(DataSource dataSource, SqlDatabase database, Duration timeout) {
+		this(dataSource, database, seconds(timeout), false);
+	}
+
+	private JdbcSession(DataSource dataSource, SqlDatabase database, int timeout, boolean strict) {
+		this.dataSource = dataSource;
+		this.database = database;
+		this.timeout = database.dialect().has(SqlTrait.KEEPS_QUERY_TIMEOUT) ? 0 : timeout;
+		this.strict = strict;
+		this.jdbc = new JdbcTemplate(dataSource);
+		this.jdbc.setQueryTimeout((this.timeout > 0) ? this.timeout : -1);
+		this.jdbc.setExceptionTranslator(this::translate);
+	}
+
+	private static int seconds(Duration timeout) {
+		return Math.max(1, (int) Math.ceil(timeout.toNanos() / 1e9));
+	}
+
+	/**
+	 * Return the database behind a connection.
+	 * @throws InvalidLockDefinitionException if it is not supported
+	 */
+	static SqlDatabase database(Connection connection, LockTables tables) throws SQLException {
+		DatabaseMetaData product = connection.getMetaData();
+		return tables.in(String.valueOf(product.getDatabaseProductName()),
+				String.valueOf(product.getDatabaseProductVersion()));
+	}
+
+	/** Return the database behind a data source. Connects to it. */
+	static SqlDatabase database(DataSource dataSource, LockTables tables) {
+		return Objects.requireNonNull(new JdbcTemplate(dataSource)
+			.execute((ConnectionCallback<SqlDatabase>) (connection) -> database(connection, tables)));
+	}
+
+	SqlDatabase database() {
+		return this.database;
+	}
+
+	SqlDialect dialect() {
+		return this.database.dialect();
+	}
+
+	@Override
+	public List<SqlRow> query(String sql, Map<String, ?> parameters) {
+		return execute(sql, parameters, (statement) -> statement.execute() ? rows(statement) : List.of());
+	}
+
+	private static List<SqlRow> rows(Statement statement) throws SQLException {
+		List<SqlRow> rows = new ArrayList<>();
+		try (ResultSet result = statement.getResultSet()) {
+			int columns = result.getMetaData().getColumnCount();
+			while (result.next()) {
+				List<@Nullable Object> values = new ArrayList<>(columns);
+				for (int i = 1; i <= columns; i++) {
+					values.add(JdbcUtils.getResultSetValue(result, i));
+				}
+				rows.add(new SqlRow(values));
+			}
+		}
+		return rows;
+	}
+
+	@Override
+	public int update(String sql, Map<String, ?> parameters) {
+		return execute(sql, parameters, PreparedStatement::executeUpdate);
+	}
+
+	/** Insert a row, and return whether there was none with its key. */
+	boolean insertUnlessPresent(String sql, Map<String, ?> parameters) {
+		try {
+			return update(sql, parameters) > 0;
+		}
+		catch (DuplicateKeyException ex) {
+			// A dialect whose transactions would end has a statement without this error
+			return false;
+		}
+	}
+
+	<T> T execute(String sql, Map<String, ?> parameters, PreparedStatementCallback<T> callback) {
+		SqlDatabase.Bound bound = this.database.bind(sql, parameters);
+		return Objects.requireNonNull(this.jdbc.execute(bound.text(), (PreparedStatement statement) -> {
+			int index = 0;
+			for (Object value : bound.values()) {
+				bind(statement, ++index, value);
+			}
+			if (this.strict && statement.getQueryTimeout() > this.timeout && this.timeout > 0) {
+				statement.setQueryTimeout(this.timeout);
+			}
+			return callback.doInPreparedStatement(statement);
+		}));
+	}
+
+	private static void bind(PreparedStatement statement, int index, @Nullable Object value) throws SQLException {
+		if (value == null) {
+			statement.setNull(index, Types.VARCHAR);
+		}
+		else {
+			statement.setObject(index, value);
+		}
+	}
+
+	<T> T withConnection(ConnectionCallback<T> callback) {
+		return Objects.requireNonNull(this.jdbc.execute(callback));
+	}
+
+	@Override
+	public SqlSession withTimeout(Duration timeout) {
+		return new JdbcSession(this.dataSource, this.database, seconds(timeout), true);
+	}
+
+	/** Return a session for statements that never wait, since a timer costs time. */
+	SqlSession withoutTimeout() {
+		return new JdbcSession(this.dataSource, this.database);
+	}
+
+	@Override
+	public List<SqlRow> withSavepoint(Supplier<List<SqlRow>> statements) {
+		return withConnection((connection) -> {
+			Savepoint before = connection.setSavepoint();
+			try {
+				List<SqlRow> result = statements.get();
+				connection.releaseSavepoint(before);
+				return result;
+			}
+			catch (DataAccessException ex) {
+				connection.rollback(before);
+				throw ex;
+			}
+		});
+	}
+
+	@Override
+	public boolean failsWith(String sql, int code) {
+		return withConnection((connection) -> {
+			try (Statement statement = connection.createStatement()) {
+				statement.execute(sql);
+				return false;
+			}
+			catch (SQLException ex) {
+				if (ex.getErrorCode() != code) {
+					throw ex;
+				}
+				return true;
+			}
+		});
+	}
+
+	@Override
+	public boolean keepsSnapshot() {
+		return withConnection(Connection::getTransactionIsolation) >= Connection.TRANSACTION_REPEATABLE_READ;
+	}
+
+	SqlError classify(SQLException ex) {
+		return dialect().classify(Objects.requireNonNullElse(ex.getSQLState(), ""), ex.getErrorCode());
+	}
+
+	private @Nullable DataAccessException translate(String task, @Nullable String sql, SQLException ex) {
+		SqlError error = classify(ex);
+		if ((error == SqlError.BLOCKED || error == SqlError.CONFLICT) && OpenTransaction.canWrite(this.dataSource)
+				&& dialect().hasRolledBack(this, error, ex.getErrorCode())) {
+			OpenTransaction.preventCommit(this.dataSource, ex);
+		}
+		DataAccessException usual = SPRING.translate(task, sql, ex);
+		String message = task + "; SQL [" + sql + "]; " + ex.getMessage();
+		return switch (error) {
+			case BLOCKED -> new RowBlockedException(message, ex);
+			case CONFLICT ->
+				(usual instanceof ConcurrencyFailureException) ? usual : new CannotAcquireLockException(message, ex);
+			case DUPLICATE_KEY -> new DuplicateKeyException(message, ex);
+			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error);
+			case ABORTED, OTHER ->
+				(usual instanceof BadSqlGrammarException) ? new UnusableTableException(task, sql, ex, error) : usual;
+		};
+	}
+
+}

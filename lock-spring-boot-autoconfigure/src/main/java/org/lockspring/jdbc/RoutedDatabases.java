@@ -1,0 +1,110 @@
+package org.lockspring.jdbc;
+
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
+
+import javax.sql.DataSource;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+
+/**
+ * Keeps something for each database behind a data source. There is only one, unless a
+ * routing data source chooses a database for each tenant.
+ */
+final class RoutedDatabases<T> {
+
+	private static final Log logger = LogFactory.getLog(RoutedDatabases.class);
+
+	private final DataSource dataSource;
+
+	private final UnaryOperator<DataSource> connections;
+
+	private final BiFunction<DataSource, DataSource, T> factory;
+
+	private final Map<DataSource, Routed<T>> databases = Collections.synchronizedMap(new IdentityHashMap<>());
+
+	/**
+	 * Create an instance.
+	 * @param connections maps a database to the data source of the library's own
+	 * statements
+	 * @param factory receives both data sources
+	 */
+	RoutedDatabases(DataSource dataSource, UnaryOperator<DataSource> connections,
+			BiFunction<DataSource, DataSource, T> factory) {
+		this.dataSource = withoutProxies(dataSource);
+		this.connections = connections;
+		this.factory = factory;
+	}
+
+	/** Remove the proxies that only choose when to connect, and for which transaction. */
+	private static DataSource withoutProxies(DataSource dataSource) {
+		DataSource target = dataSource;
+		while (target instanceof TransactionAwareDataSourceProxy || target instanceof LazyConnectionDataSourceProxy) {
+			target = Objects.requireNonNull(((DelegatingDataSource) target).getTargetDataSource());
+		}
+		return target;
+	}
+
+	boolean isRouting() {
+		return this.dataSource instanceof AbstractRoutingDataSource;
+	}
+
+	boolean hasRoute() {
+		return AutoCommitDataSource.hasRoute(this.dataSource);
+	}
+
+	/**
+	 * Return the value for the database that the calling thread uses. Does not connect.
+	 * @throws CannotGetJdbcConnectionException if the data source cannot choose one
+	 */
+	T current() {
+		DataSource target = this.dataSource;
+		while (target instanceof AbstractRoutingDataSource routing) {
+			try {
+				target = withoutProxies(AutoCommitDataSource.route(routing));
+			}
+			catch (SQLException ex) {
+				throw new CannotGetJdbcConnectionException("There is no database for this thread", ex);
+			}
+		}
+		return this.databases.computeIfAbsent(target, (found) -> {
+			DataSource own = this.connections.apply(found);
+			return new Routed<>(own, this.factory.apply(found, own));
+		}).value();
+	}
+
+	List<T> all() {
+		return List.copyOf(this.databases.values()).stream().map(Routed::value).toList();
+	}
+
+	/** Close the connection pools that were created for the library. */
+	@SuppressWarnings("ReferenceEquality") // a pool of our own is another object
+	void closePools() {
+		this.databases.forEach((target, routed) -> {
+			if (routed.connections() != target && routed.connections() instanceof AutoCloseable pool) {
+				try {
+					pool.close();
+				}
+				catch (Exception ex) {
+					logger.debug("A connection pool of the locks cannot be closed", ex);
+				}
+			}
+		});
+	}
+
+	private record Routed<T>(DataSource connections, T value) {
+	}
+
+}

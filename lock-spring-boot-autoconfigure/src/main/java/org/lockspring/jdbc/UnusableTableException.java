@@ -1,0 +1,40 @@
+package org.lockspring.jdbc;
+
+import java.sql.SQLException;
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlError;
+import org.springframework.jdbc.BadSqlGrammarException;
+
+/** A table of the library is missing, forbidden, or has other columns. */
+final class UnusableTableException extends BadSqlGrammarException {
+
+	private final SqlError error;
+
+	UnusableTableException(String task, @Nullable String sql, SQLException cause, SqlError error) {
+		super(task, String.valueOf(sql), cause);
+		this.error = error;
+	}
+
+	boolean isMissing() {
+		return this.error == SqlError.MISSING_TABLE;
+	}
+
+	/** Return what is wrong, as the predicate of a sentence about the table. */
+	String problem() {
+		return isMissing() ? "is missing" : "cannot be used: " + Objects.requireNonNull(getCause()).getMessage();
+	}
+
+	/** Return what the operator can do about it. */
+	String remedy(TableKind table, SqlDatabase database) {
+		return switch (this.error) {
+			case MISSING_TABLE -> table.creationRemedy(database);
+			case DENIED -> "Grant SELECT, INSERT, UPDATE and DELETE on the table %s to the database's user"
+				.formatted(table.name(database.tables()));
+			default -> "Compare the table with: " + table.create(database);
+		};
+	}
+
+}

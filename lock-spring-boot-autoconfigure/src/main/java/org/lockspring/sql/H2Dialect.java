@@ -1,0 +1,89 @@
+package org.lockspring.sql;
+
+import java.util.List;
+import java.util.Map;
+
+/** H2. */
+final class H2Dialect extends SqlDialect {
+
+	private static final String ACQUIRE = """
+			SELECT 1, token, 0, '' FROM FINAL TABLE (
+				MERGE INTO lock_entry AS held
+				USING (VALUES (CAST({name} AS VARCHAR), CAST(:owner AS VARCHAR), CAST(:predecessor AS VARCHAR),
+					{now}, {now} + CAST(:ttl AS BIGINT))) AS asked (name, owner, predecessor, clock, expires_at)
+				ON held.name = asked.name
+				WHEN MATCHED AND (held.expires_at <= asked.clock OR held.owner IN (asked.owner, asked.predecessor))
+				THEN UPDATE SET
+					owner = asked.owner,
+					token = CASE WHEN held.owner = asked.owner THEN held.token
+						ELSE GREATEST(held.token + 1, asked.clock + 1) END,
+					expires_at = asked.expires_at
+				WHEN NOT MATCHED THEN INSERT (name, owner, token, expires_at)
+					VALUES (asked.name, asked.owner, asked.clock + 1, asked.expires_at)
+			)""";
+
+	private static final String LOCK = """
+			SELECT token FROM FINAL TABLE (
+				MERGE INTO lock_entry AS held USING (VALUES (CAST(:name AS VARCHAR), {now} + 1)) AS asked (name, token)
+				ON held.name = asked.name
+				WHEN MATCHED THEN UPDATE SET token = GREATEST(held.token + 1, asked.token)
+				WHEN NOT MATCHED THEN INSERT (name, owner, token, expires_at) VALUES (asked.name, :empty, asked.token, 0)
+			)""";
+
+	@Override
+	public boolean supports(String product) {
+		return product.equalsIgnoreCase("H2");
+	}
+
+	@Override
+	public String script(String table) {
+		return script(table, "h2");
+	}
+
+	@Override
+	public String text(SqlText text) {
+		return switch (text) {
+			case NOW -> "CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000000 AS BIGINT)";
+			case CLOCK -> "SELECT {now}";
+			case TIME_AGO -> "CURRENT_TIMESTAMP(6) - INTERVAL '{seconds}' SECOND";
+			case ENTRY_ACQUIRE -> ACQUIRE;
+			case ROW_LOCK -> LOCK;
+			default -> super.text(text);
+		};
+	}
+
+	@Override
+	public boolean has(SqlTrait trait) {
+		return trait == SqlTrait.KEEPS_QUERY_TIMEOUT;
+	}
+
+	@Override
+	public SqlError classify(String state, int code) {
+		return switch (state) {
+			case "HYT00" -> SqlError.BLOCKED;
+			// With a similar name; in an empty database; without the schema
+			case "42S03", "42S04", "90079" -> SqlError.MISSING_TABLE;
+			case "90096" -> SqlError.DENIED;
+			default -> super.classify(state, code);
+		};
+	}
+
+	@Override
+	public String limitWait(String sql, boolean brief) {
+		return sql.replace("{name}", "COALESCE((SELECT name FROM lock_entry WHERE name = :name FOR UPDATE "
+				+ (brief ? "WAIT 0.1" : "NOWAIT") + "), :name)");
+	}
+
+	@Override
+	public List<SqlRow> lock(TransactionSession session, SqlText statement, RowLock row) {
+		long before = session.query("SELECT LOCK_TIMEOUT()").get(0).number(0);
+		session.query("SET LOCK_TIMEOUT {millis}", row.parameters());
+		try {
+			return session.query(text(statement), row.parameters());
+		}
+		finally {
+			session.query("SET LOCK_TIMEOUT {millis}", Map.of("millis", before));
+		}
+	}
+
+}

@@ -1,0 +1,96 @@
+package org.lockspring.sql;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * What MySQL and MariaDB have in common. No statement depends on {@code sql_mode}, or
+ * changes {@code LAST_INSERT_ID()}, which belongs to the application.
+ * <p>
+ * No wait in a transaction of the application ends with {@code innodb_lock_wait_timeout}:
+ * that counts whole seconds, and rolls back the whole transaction if
+ * {@code innodb_rollback_on_timeout} is on.
+ */
+abstract class InnoDbDialect extends SqlDialect {
+
+	private static final int LOCK_WAIT_TIMEOUT = 1205;
+
+	@Override
+	public String text(SqlText text) {
+		return switch (text) {
+			case NOW -> "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
+			case CLOCK -> "SELECT {now}";
+			case TIME_AGO -> "CURRENT_TIMESTAMP(6) - INTERVAL {seconds} SECOND";
+			case LIMIT -> "LIMIT {rows}";
+			// A duplicate key would take a shared lock, and two callers would deadlock
+			case ROW_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE name = name";
+			case FENCE_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE resource = resource";
+			// MariaDB's driver would log a WARN for each call that finds the work done
+			case RUN_INSERT -> super.text(text).replaceFirst("INSERT", "INSERT IGNORE");
+			case RUN_SELECT -> super.text(text) + " LOCK IN SHARE MODE";
+			default -> super.text(text);
+		};
+	}
+
+	@Override
+	public Object parameter(Object value) {
+		return (value instanceof SqlKey key) ? key.name().getBytes(StandardCharsets.UTF_8) : value;
+	}
+
+	@Override
+	public boolean has(SqlTrait trait) {
+		return trait == SqlTrait.LOCKS_GAPS || trait == SqlTrait.SNAPSHOT_AT_FIRST_READ;
+	}
+
+	@Override
+	public SqlError classify(String state, int code) {
+		return switch (code) {
+			case LOCK_WAIT_TIMEOUT -> SqlError.BLOCKED;
+			// A deadlock; the row has changed since the snapshot
+			case 1213, 1020 -> SqlError.CONFLICT;
+			case 1062 -> SqlError.DUPLICATE_KEY;
+			// No such table; no such schema
+			case 1146, 1049 -> SqlError.MISSING_TABLE;
+			// On the schema, the table, a column
+			case 1044, 1142, 1143 -> SqlError.DENIED;
+			default -> super.classify(state, code);
+		};
+	}
+
+	@Override
+	public boolean hasRolledBack(SqlSession session, SqlError error, int code) {
+		return (code == LOCK_WAIT_TIMEOUT) ? variable(session, "innodb_rollback_on_timeout").equals("ON")
+				: super.hasRolledBack(session, error, code);
+	}
+
+	/** Return less than the smallest {@code innodb_lock_wait_timeout}. */
+	@Override
+	public Duration longestWait() {
+		return Duration.ofMillis(500);
+	}
+
+	@Override
+	public boolean refusesNewerRows(TransactionSession session) {
+		return false;
+	}
+
+	@Override
+	public SqlSetting.Finding inspect(SqlSetting setting, SqlSession session) {
+		if (setting != SqlSetting.DURABILITY) {
+			return super.inspect(setting, session);
+		}
+		String flush = variable(session, "innodb_flush_log_at_trx_commit");
+		return new SqlSetting.Finding(!flush.equals("0") && !flush.equals("2"),
+				"innodb_flush_log_at_trx_commit " + flush, "SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+	}
+
+	/**
+	 * Return the value of a system variable; empty if the server has no such variable.
+	 */
+	static String variable(SqlSession session, String name) {
+		List<SqlRow> found = session.query("SHOW VARIABLES LIKE '" + name + "'");
+		return found.isEmpty() ? "" : found.get(0).text(1);
+	}
+
+}

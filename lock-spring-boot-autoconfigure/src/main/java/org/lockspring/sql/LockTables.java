@@ -1,0 +1,106 @@
+package org.lockspring.sql;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockRequest;
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/**
+ * Where the library's tables are, and which dialects it knows. All instances of an
+ * application must use the same names: with other tables, they do not exclude each other.
+ *
+ * @since 0.1.0
+ */
+public final class LockTables implements AopInfrastructureBean {
+
+	/** The tables {@code lock_entry}, {@code lock_fence} and {@code lock_run}. */
+	public static final LockTables DEFAULT = new LockTables(null, "lock_", List.of());
+
+	private static final Pattern TABLE = Pattern.compile("\\block_(entry|fence|run)\\b");
+
+	private final String qualifier;
+
+	private final List<SqlDialect> dialects;
+
+	private final Map<List<String>, SqlDatabase> databases = new ConcurrentHashMap<>();
+
+	private final Map<String, String> creationFailures = new ConcurrentHashMap<>();
+
+	/**
+	 * Create the names.
+	 * @param schema the schema; {@code null} or empty for that of the connection
+	 * @param prefix precedes {@code entry}, {@code fence} and {@code run}
+	 * @param dialects take precedence over the built-in ones
+	 * @throws InvalidLockDefinitionException if a name is not an identifier that needs no
+	 * quotes
+	 */
+	public LockTables(@Nullable String schema, String prefix, List<? extends SqlDialect> dialects) {
+		// PostgreSQL truncates a name after 63 characters
+		this.qualifier = ((schema == null || schema.isEmpty()) ? "" : identifier("schema", schema, 63, "locks") + ".")
+				+ identifier("prefix", prefix, 58, "app_lock_");
+		this.dialects = List.copyOf(dialects);
+	}
+
+	private static String identifier(String property, String value, int length, String example) {
+		if (value.length() > length || !value.matches("[A-Za-z_]\\w*")) {
+			throw new InvalidLockDefinitionException("lock.tables." + property,
+					LockRequest.describe(value) + " is not an SQL identifier of up to " + length + " characters",
+					"Use only letters, digits and underscores, and no digit first, for example " + example);
+		}
+		return value;
+	}
+
+	/**
+	 * Replace the default names of the tables.
+	 * @param sql a script, a statement or a name, without any text from users
+	 * @return the text with the configured names
+	 */
+	public String rename(String sql) {
+		return TABLE.matcher(sql).replaceAll(this.qualifier + "$1");
+	}
+
+	/**
+	 * Note why a table was not created, for the message that reports it as missing.
+	 * @param table {@code lock}, {@code fence} or {@code run}
+	 * @param reason the message of the database
+	 */
+	public void creationFailed(String table, String reason) {
+		this.creationFailures.put(table, reason);
+	}
+
+	@Nullable String creationFailure(String table) {
+		return this.creationFailures.get(table);
+	}
+
+	/**
+	 * Return the tables in one kind of database.
+	 * @param product the product name that the driver reports
+	 * @param version the version that the driver reports
+	 * @return the database
+	 * @throws InvalidLockDefinitionException if no dialect supports it
+	 */
+	public SqlDatabase in(String product, String version) {
+		return this.databases.computeIfAbsent(List.of(product, version),
+				(key) -> new SqlDatabase(dialect(product, version), this));
+	}
+
+	private SqlDialect dialect(String product, String version) {
+		// MySQL's drivers report MariaDB only in the version
+		Stream<SqlDialect> builtIn = Stream.of(new PostgreSqlDialect(), new MariaDbDialect(version), new MySqlDialect(),
+				new H2Dialect());
+		return Stream.concat(this.dialects.stream(), builtIn)
+			.filter((dialect) -> dialect.supports(product))
+			.findFirst()
+			.orElseThrow(() -> new InvalidLockDefinitionException("The database '" + product + "'",
+					"the library has dialects only for PostgreSQL, MySQL, MariaDB and H2",
+					"If no lock protects data in it, set lock.fencing.jdbc.enabled=false, and keep the locks in "
+							+ "another backend. Otherwise, declare a SqlDialect bean, as docs/databases.md describes"));
+	}
+
+}

@@ -1,0 +1,66 @@
+package org.lockspring.sql;
+
+import java.util.List;
+import java.util.Locale;
+
+/** MySQL. Version 5.7 ignores the comments with NOWAIT. */
+final class MySqlDialect extends InnoDbDialect {
+
+	private static final int TRANSACTION_IN_PROGRESS = 1568;
+
+	private static final long DEFAULT_WAIT_TIMEOUT = 28_800;
+
+	@Override
+	public boolean supports(String product) {
+		return product.toLowerCase(Locale.ROOT).contains("mysql");
+	}
+
+	@Override
+	public String script(String table) {
+		return script(table, "mysql");
+	}
+
+	@Override
+	public SqlError classify(String state, int code) {
+		// MAX_EXECUTION_TIME; NOWAIT
+		return (code == 3024 || code == 3572) ? SqlError.BLOCKED : super.classify(state, code);
+	}
+
+	/** Only a query can limit its wait, so there is no brief one. */
+	@Override
+	public String limitWait(String sql, boolean brief) {
+		return sql.replace("{name}", "COALESCE((SELECT name FROM (SELECT name FROM lock_entry "
+				+ "WHERE name = :name LIMIT 1 FOR UPDATE /*!80001 NOWAIT */) AS locked), :name)");
+	}
+
+	@Override
+	public List<SqlRow> lock(TransactionSession session, SqlText statement, RowLock row) {
+		if (statement != SqlText.ROW_SELECT) {
+			return super.lock(session, statement, row);
+		}
+		// SKIP LOCKED would lock the gap behind a busy row
+		boolean waits = !row.waitTime().isZero();
+		String select = text(statement).replace("SELECT",
+				"SELECT /*+ MAX_EXECUTION_TIME(" + (waits ? "{millis}" : longestWait().toMillis()) + ") */");
+		return session.query(waits ? select : select + " /*!80001 NOWAIT */", row.parameters());
+	}
+
+	@Override
+	public boolean mayHaveStaleSnapshot(TransactionSession session) {
+		// This changes nothing, and fails once the transaction has used a table
+		return session.keepsSnapshot() && session.failsWith("SET TRANSACTION READ WRITE", TRANSACTION_IN_PROGRESS);
+	}
+
+	@Override
+	public SqlSetting.Finding inspect(SqlSetting setting, SqlSession session) {
+		if (setting != SqlSetting.IDLE_TIMEOUT) {
+			return super.inspect(setting, session);
+		}
+		// It closes the idle connections of a pool too, so the remedy is longer than
+		// HikariCP's keepaliveTime
+		String seconds = variable(session, "wait_timeout");
+		return new SqlSetting.Finding((Long.parseLong(seconds) < DEFAULT_WAIT_TIMEOUT) ? Boolean.TRUE : null,
+				"wait_timeout is " + seconds, "SET GLOBAL wait_timeout = 300");
+	}
+
+}

@@ -1,0 +1,135 @@
+package org.lockspring.sql;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.core.io.Resource;
+import org.springframework.util.function.ThrowingSupplier;
+
+/**
+ * The tables in one kind of database. Public for the packages {@code jdbc} and
+ * {@code r2dbc}; applications do not need it.
+ *
+ * @since 0.1.0
+ */
+public final class SqlDatabase {
+
+	private static final Pattern BRACES = Pattern.compile("\\{([a-z_]+)}");
+
+	// Neither a cast of PostgreSQL nor a part of a time
+	private static final Pattern PARAMETER = Pattern.compile("(?<![:\\w']):([a-z]\\w*)");
+
+	private final SqlDialect dialect;
+
+	private final LockTables tables;
+
+	/** No statement contains a value, so there are only a few dozen. */
+	private final Map<String, Prepared> prepared = new ConcurrentHashMap<>();
+
+	SqlDatabase(SqlDialect dialect, LockTables tables) {
+		this.dialect = dialect;
+		this.tables = tables;
+	}
+
+	/**
+	 * Return the dialect.
+	 * @return the dialect
+	 */
+	public SqlDialect dialect() {
+		return this.dialect;
+	}
+
+	/**
+	 * Return the names of the tables.
+	 * @return the names
+	 */
+	public LockTables tables() {
+		return this.tables;
+	}
+
+	/**
+	 * Return the statement that creates a table.
+	 * @param table {@code lock}, {@code fence} or {@code run}
+	 * @return SQL without a final semicolon
+	 */
+	public String createStatement(String table) {
+		Resource script = new DefaultResourceLoader(this.dialect.getClass().getClassLoader())
+			.getResource(this.dialect.script(table));
+		String sql = ThrowingSupplier.of(() -> script.getContentAsString(StandardCharsets.UTF_8)).get();
+		return this.tables.rename(sql).strip().replaceFirst(";$", "");
+	}
+
+	/**
+	 * Return what to do about a missing table.
+	 * @param table {@code lock}, {@code fence} or {@code run}
+	 * @param property the property that creates it
+	 * @return a sentence that ends with the statement that creates it
+	 */
+	public String creationRemedy(String table, String property) {
+		String failure = this.tables.creationFailure(table);
+		return ((failure != null)
+				? "The database has refused to create it (" + failure + "). Let a user with the privilege CREATE run: "
+				: "Set " + property + "=always, or run: ") + createStatement(table);
+	}
+
+	/**
+	 * Prepare a statement for a driver.
+	 * @param sql a statement in the syntax of {@link SqlText}
+	 * @param parameters its parameters and numbers. A missing parameter is NULL
+	 * @return the statement with a question mark for each value
+	 */
+	public Bound bind(String sql, Map<String, ?> parameters) {
+		Prepared statement = this.prepared.computeIfAbsent(sql, this::prepare);
+		String text = statement.text();
+		for (String number : statement.numbers()) {
+			text = text.replace("{" + number + "}",
+					Long.toString(((Number) Objects.requireNonNull(parameters.get(number), number)).longValue()));
+		}
+		List<@Nullable Object> values = new ArrayList<>(statement.parameters().size());
+		for (String name : statement.parameters()) {
+			Object value = name.equals("empty") ? "" : parameters.get(name);
+			values.add((value != null) ? this.dialect.parameter(value) : null);
+		}
+		return new Bound(text, values);
+	}
+
+	private Prepared prepare(String sql) {
+		String text = this.tables.rename(this.dialect.adapt(resolve(sql)));
+		return new Prepared(PARAMETER.matcher(text).replaceAll("?"), names(PARAMETER, text), names(BRACES, text));
+	}
+
+	private String resolve(String sql) {
+		return BRACES.matcher(sql)
+			.replaceAll((found) -> Matcher.quoteReplacement(Arrays.stream(SqlText.values())
+				.filter((text) -> text.name().equalsIgnoreCase(found.group(1)))
+				.findFirst()
+				.map((text) -> resolve(this.dialect.text(text)))
+				.orElse(found.group())));
+	}
+
+	private static List<String> names(Pattern pattern, String sql) {
+		return pattern.matcher(sql).results().map((found) -> found.group(1)).toList();
+	}
+
+	/**
+	 * A statement for a driver.
+	 *
+	 * @param text the SQL, with a question mark for each value
+	 * @param values the values; each {@code null} is a text
+	 */
+	public record Bound(String text, List<@Nullable Object> values) {
+	}
+
+	private record Prepared(String text, List<String> parameters, List<String> numbers) {
+	}
+
+}

@@ -1,0 +1,135 @@
+package org.lockspring.sql;
+
+/**
+ * The statements and expressions in which databases differ. A {@link SqlDialect} replaces
+ * those whose standard text does not fit its database. Later versions may add constants.
+ * <p>
+ * A text names the tables {@code lock_entry}, {@code lock_fence} and {@code lock_run},
+ * whatever their configured names are. {@code :name} is a parameter. A name in braces is
+ * another text, such as <code>{now}</code> for {@link #NOW}, or a number in a place that
+ * allows no parameter. An empty text means that the database has no such statement.
+ *
+ * @since 0.1.0
+ */
+public enum SqlText {
+
+	/** The clock in microseconds since 1970, which no time zone may change. */
+	NOW("CAST(CAST((CURRENT_TIMESTAMP(6) - TIMESTAMP '1970-01-01 00:00:00+00:00') SECOND(12, 6) "
+			+ "AS DECIMAL(18, 6)) * 1000000 AS BIGINT)"),
+
+	/** A query for {@link #NOW}. */
+	CLOCK("SELECT {now} FROM (VALUES (0)) AS one (zero)"),
+
+	/** The clock as a value of {@code lock_fence.updated_at}. */
+	TIME("CURRENT_TIMESTAMP(6)"),
+
+	/** {@link #TIME} minus <code>{seconds}</code>. */
+	TIME_AGO("CURRENT_TIMESTAMP(6) - INTERVAL '{seconds}' SECOND(12)"),
+
+	/** Follows ORDER BY, and limits a query to <code>{rows}</code>. */
+	LIMIT("FETCH FIRST {rows} ROWS ONLY"),
+
+	/**
+	 * A condition that keeps a query from running if its scan would conflict with the
+	 * transactions of other locks.
+	 */
+	MAY_SCAN("1 = 1"),
+
+	/**
+	 * Acquires an entry of the backend 'jdbc' in one statement. Optional: without it, the
+	 * library reads the row, and changes it if its token is still the same.
+	 * <p>
+	 * The entry is granted if it has no row, has expired, or belongs to {@code :owner} or
+	 * {@code :predecessor}. It then lasts {@code :ttl} microseconds. Unless the owner
+	 * stays the same, the token becomes greater than before and than {@link #NOW}.
+	 * Returns 1 or 0 for whether it was granted, the token, the remaining microseconds
+	 * and the owner; or no row if it was not granted. <code>{name}</code> is for
+	 * {@link SqlDialect#limitWait}.
+	 */
+	ENTRY_ACQUIRE(""),
+
+	/**
+	 * Locks a row of the backend 'transaction', creates it if necessary, raises its token
+	 * above {@link #NOW}, and returns the token. Optional: without it, the library uses
+	 * {@link #ROW_SELECT}, {@link #ROW_INSERT} and {@link #ROW_UPDATE}.
+	 */
+	ROW_LOCK(""),
+
+	/**
+	 * A cheaper {@link #ROW_LOCK} that never waits, and may return no row instead.
+	 * Optional.
+	 */
+	ROW_TRY_LOCK(""),
+
+	/** Locks a row, and returns its token and {@link #NOW}. */
+	ROW_SELECT("SELECT token, {now} FROM lock_entry WHERE name = :name FOR UPDATE"),
+
+	/** Inserts a row that nobody has held yet. May fail with a duplicate key. */
+	ROW_INSERT("INSERT INTO lock_entry (name, owner, token, expires_at) VALUES (:name, :empty, 0, {now})"),
+
+	/** Sets the token of a locked row. */
+	ROW_UPDATE("UPDATE lock_entry SET token = :token WHERE name = :name"),
+
+	/**
+	 * Returns a row if {@code lock_fence} exists. May fail otherwise, unless that would
+	 * end the transaction.
+	 */
+	FENCE_EXISTS("SELECT COUNT(*) FROM lock_fence WHERE 1 = 0"),
+
+	/** The condition under which a row of {@code lock_fence} accepts a claim. */
+	FENCE_ACCEPTS(
+			"""
+					(1 = :sent OR lock_fence.namespace IN (:namespace, 'none')) AND (lock_fence.token < :token
+						OR (lock_fence.token = :token AND (1 = :anonymous OR lock_fence.owner IN (:text, :digest, :empty))))"""),
+
+	/** Claims a resource that has a row. */
+	FENCE_UPDATE("""
+			UPDATE lock_fence SET token = :token, owner = :owner, updated_at = {time}
+			WHERE resource = :resource AND {fence_accepts}"""),
+
+	/** Inserts the row of a resource. May fail with a duplicate key. */
+	FENCE_INSERT("""
+			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
+			VALUES (:resource, :token, :owner, :namespace, {time})"""),
+
+	/**
+	 * {@link #FENCE_INSERT} or {@link #FENCE_UPDATE} in one statement. Necessary if a
+	 * duplicate key ends a transaction, and optional otherwise.
+	 */
+	FENCE_UPSERT(""),
+
+	/**
+	 * A cheaper {@link #FENCE_UPSERT} that never waits, and may change no row instead.
+	 * Optional.
+	 */
+	FENCE_TRY_UPDATE(""),
+
+	/** Returns the row of a resource as the transaction sees it. */
+	FENCE_SELECT("SELECT token, owner, namespace, updated_at FROM lock_fence WHERE resource = :resource"),
+
+	/** Locks the row of a resource, and returns it whatever the snapshot contains. */
+	FENCE_SELECT_NEWEST("{fence_select} FOR UPDATE"),
+
+	/**
+	 * Inserts a run, after waiting for other transactions that have inserted it. If it
+	 * exists, changes no row or fails with a duplicate key.
+	 */
+	RUN_INSERT("""
+			INSERT INTO lock_run (name, period, period_end, outcome, instance, started_at, millis)
+			VALUES (:name, :period, :periodEnd, :outcome, :instance, :startedAt, :millis)"""),
+
+	/** Returns the run that has refused {@link #RUN_INSERT}. */
+	RUN_SELECT("SELECT name, period, period_end, outcome, instance, started_at, millis FROM lock_run "
+			+ "WHERE name = :name AND period = :period");
+
+	private final String standard;
+
+	SqlText(String standard) {
+		this.standard = standard;
+	}
+
+	String standard() {
+		return this.standard;
+	}
+
+}
