@@ -3,16 +3,16 @@ package org.lockspring.jdbc;
 import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Tag;
-import org.lockspring.testing.MariaDbServer;
+import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.UsesServer;
 
 @Tag("slow")
-@UsesServer("mariadb")
-class MySqlDriverNarrowOwnerTests extends NarrowOwnerContract {
+@UsesServer("mysql")
+class MySqlNarrowOwnerTests extends NarrowOwnerContract {
 
 	@Override
 	DataSource freshDatabase() {
-		return MariaDbServer.mysqlDriverDataSource();
+		return MySqlServer.freshDatabase();
 	}
 
 	@Override

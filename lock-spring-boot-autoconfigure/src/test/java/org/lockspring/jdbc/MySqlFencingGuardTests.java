@@ -1,0 +1,46 @@
+package org.lockspring.jdbc;
+
+import java.util.Optional;
+
+import javax.sql.DataSource;
+
+import org.junit.jupiter.api.Tag;
+import org.lockspring.testing.MySqlServer;
+import org.lockspring.testing.UsesServer;
+
+@Tag("slow")
+@UsesServer("mysql")
+class MySqlFencingGuardTests extends JdbcFencingGuardContract {
+
+	@Override
+	DataSource freshDatabase() {
+		return MySqlServer.freshDatabase();
+	}
+
+	@Override
+	String platform() {
+		return "mysql";
+	}
+
+	@Override
+	String shortLockTimeout() {
+		return "SET innodb_lock_wait_timeout = 1";
+	}
+
+	@Override
+	Optional<String> idleTransactionTimeout() {
+		return Optional.of("SET wait_timeout = 1");
+	}
+
+	@Override
+	Optional<String> killsOfWaitingConnections() {
+		return Optional.of("SELECT CONCAT('KILL ', id) FROM information_schema.processlist "
+				+ "WHERE db = DATABASE() AND id <> CONNECTION_ID() AND info LIKE '%UPDATE lock_fence%'");
+	}
+
+	@Override
+	boolean failsOnOldSnapshot() {
+		return false;
+	}
+
+}
