@@ -31,12 +31,12 @@ public final class MySqlServer {
 	}
 
 	/**
-	 * Return this JVM's server of the current MySQL release, for
+	 * Start a dedicated server of the current MySQL release, for
 	 * {@code @UsesServer("mysql-current")}.
-	 * @return the shared server, which a test must not close
+	 * @return the server, which the caller closes
 	 */
-	public static InnoDbServer current() {
-		return InnoDbServer.shared(product(InstalledServer.MYSQL_CURRENT));
+	public static InnoDbServer startCurrent() {
+		return new InnoDbServer(product(InstalledServer.MYSQL_CURRENT));
 	}
 
 	/**

@@ -24,6 +24,8 @@ import org.springframework.util.FileSystemUtils;
  */
 final class ServerProcess {
 
+	private static final int NOBODY = 65534;
+
 	private static final Set<ServerProcess> alive = ConcurrentHashMap.newKeySet();
 
 	private static final Set<Path> directories = ConcurrentHashMap.newKeySet();
@@ -62,6 +64,25 @@ final class ServerProcess {
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
 		}
+	}
+
+	/**
+	 * Start a program that refuses to run as root. If the tests run as root, the user
+	 * {@code nobody} runs it and gets the directory.
+	 */
+	static ServerProcess startUnprivileged(Path directory, List<String> command) {
+		if (!"root".equals(System.getProperty("user.name"))) {
+			return start(directory, command);
+		}
+		try {
+			Files.setAttribute(directory, "unix:uid", NOBODY);
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+		// Unlike su, setpriv becomes the program, so that signals reach it
+		Stream<String> asNobody = Stream.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups");
+		return start(directory, Stream.concat(asNobody, command.stream()).toList());
 	}
 
 	/**

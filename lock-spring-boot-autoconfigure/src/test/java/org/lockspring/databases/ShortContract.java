@@ -1,0 +1,174 @@
+package org.lockspring.databases;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockMode;
+import org.lockspring.LockRun;
+import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.databases.Callers.Caller;
+import org.lockspring.databases.Callers.Holder;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.jdbc.JdbcLockBackend;
+import org.lockspring.once.LockRuns;
+import org.lockspring.testing.LongTtl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+/** The main path of each SQL feature, for servers and settings that get no full contract. */
+abstract class ShortContract extends DatabaseFixture {
+
+	private Instance transaction;
+
+	private Instance fenced;
+
+	ShortContract(Engine engine) {
+		super(engine);
+	}
+
+	Instance startApplication(String backend) {
+		return start(backend);
+	}
+
+	@BeforeAll
+	void startApplications() {
+		this.transaction = startApplication("transaction");
+		this.fenced = startApplication("jdbc");
+	}
+
+	@Test
+	void backendHasOneHolderAfterATakeover() {
+		try (JdbcLockBackend backend = backend()) {
+			String name = newKey();
+			LockEntry expired = granted(backend.acquire(attempt(name, "first", Duration.ofMillis(1))));
+			LockAttempt second = attempt(name, "second", LongTtl.VALUE);
+			Callers.soon().until(() -> join(backend.acquire(second)) instanceof Acquisition.Granted);
+			assertThat(busy(backend, name).owner()).isEqualTo("second");
+			LockEntry holder = granted(backend.acquire(second));
+			assertThat(holder.fencingToken()).isGreaterThan(expired.fencingToken());
+			assertThat(join(expired.renew(LongTtl.VALUE))).isEqualTo(Ownership.TAKEN);
+			assertThat(join(holder.renew(LongTtl.VALUE))).isEqualTo(Ownership.HELD);
+			assertThat(join(holder.release())).isEqualTo(Ownership.HELD);
+			assertThat(granted(backend.acquire(attempt(name, "third", LongTtl.VALUE))).fencingToken().value())
+				.isGreaterThan(holder.fencingToken().value());
+		}
+	}
+
+	@Test
+	void backendHandsALockOverWithANewTokenAndTtl() {
+		try (JdbcLockBackend backend = backend()) {
+			String name = newKey();
+			LockEntry first = granted(backend.acquire(attempt(name, "first", LongTtl.VALUE)));
+			LockEntry second = granted(backend.handOver(first, attempt(name, "second", Duration.ofHours(1))));
+			assertThat(second.fencingToken().value()).isGreaterThan(first.fencingToken().value());
+			Acquisition.Busy busy = busy(backend, name);
+			assertThat(busy.owner()).isEqualTo("second");
+			assertThat(busy.retryAfter()).isGreaterThan(LongTtl.VALUE);
+			assertThat(join(first.release())).isEqualTo(Ownership.TAKEN);
+			assertThat(join(second.release())).isEqualTo(Ownership.HELD);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "", "owner" })
+	void guardRefusesAnOlderToken(String owner) {
+		JdbcFencingGuard guard = this.fenced.get(JdbcFencingGuard.class);
+		String resource = newKey();
+		guard.claim(resource, new FencingToken(2, owner));
+		guard.claim(resource, new FencingToken(2, owner));
+		this.fenced.inTransaction(() -> guard.claim(resource, new FencingToken(3, owner)));
+		assertThatExceptionOfType(StaleFencingTokenException.class)
+			.isThrownBy(() -> guard.claim(resource, new FencingToken(2, owner)));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "jdbc", "transaction" })
+	void lockExcludesOtherCallersAndItsTokenIncreases(String backend) {
+		Instance instance = instance(backend);
+		Methods methods = instance.methods();
+		String key = newKey();
+		List<Long> tokens = new CopyOnWriteArrayList<>();
+		Runnable work = () -> {
+			instance.increment(1);
+			tokens.add(CurrentLock.fencingToken(key).value());
+		};
+		Holder holder = this.callers.hold((pause) -> methods.now(key, () -> {
+			work.run();
+			pause.run();
+		}));
+		this.callers.complete(() -> instance.inTransaction(() -> methods.skipIfBusy(key, work)));
+		Caller waiter = this.callers.start(() -> methods.waiting(key, work));
+		awaitWaiting(List.of(waiter));
+		holder.commit();
+		waiter.assertSucceeds();
+		instance.inTransaction(() -> {
+			instance.balance(2);
+			methods.now(key, work);
+			methods.now(newKey(), Methods.NOTHING);
+		});
+		assertThat(instance.balance(1)).isEqualTo(3);
+		assertThat(tokens).hasSize(3).isSorted().doesNotHaveDuplicates();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "jdbc", "transaction" })
+	void workIsRepeatedAfterAFailureAndThenDoneOnce(String backend) {
+		Instance instance = instance(backend);
+		LockRuns runs = instance.get(LockRuns.class);
+		String key = newKey();
+		assertThatIllegalStateException().isThrownBy(() -> instance.methods().once(key, () -> {
+			throw new IllegalStateException();
+		}));
+		Callers.soon().until(() -> runs.findLast(key).isPresent());
+		assertThat(runs.findLast(key)).map(LockRun::outcome).contains(LockRun.Outcome.FAILED);
+		instance.methods().once(key, () -> instance.increment(1));
+		assertThatExceptionOfType(WorkAlreadyDoneException.class)
+			.isThrownBy(() -> instance.methods().once(key, () -> instance.increment(1)));
+		assertThat(instance.balance(1)).isOne();
+		assertThat(runs.findLast(key)).map(LockRun::outcome).contains(LockRun.Outcome.COMMITTED);
+	}
+
+	private Instance instance(String backend) {
+		return backend.equals("jdbc") ? this.fenced : this.transaction;
+	}
+
+	private JdbcLockBackend backend() {
+		return new JdbcLockBackend(this.fenced.dataSource(), Duration.ofDays(7), Callers.PATIENCE);
+	}
+
+	private static LockAttempt attempt(String name, String owner, Duration ttl) {
+		return new LockAttempt(name, owner, LockMode.CORRECTNESS, ttl, name);
+	}
+
+	private static Acquisition.Busy busy(JdbcLockBackend backend, String name) {
+		Acquisition result = join(backend.acquire(attempt(name, "rival", LongTtl.VALUE)));
+		assertThat(result).isInstanceOf(Acquisition.Busy.class);
+		return (Acquisition.Busy) result;
+	}
+
+	private static LockEntry granted(CompletionStage<Acquisition> request) {
+		Acquisition result = join(request);
+		assertThat(result).isInstanceOf(Acquisition.Granted.class);
+		return ((Acquisition.Granted) result).entry();
+	}
+
+	private static <T> T join(CompletionStage<T> request) {
+		return request.toCompletableFuture().join();
+	}
+
+}

@@ -1,0 +1,88 @@
+package org.lockspring.testing;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+/**
+ * A dedicated server of the current PostgreSQL release, as a process. Its settings are in
+ * {@code postgresql.conf}, so {@code ALTER SYSTEM} overrides them. Where it is absent,
+ * {@code @UsesServer("postgresql-current")} skips the tests.
+ */
+public final class CurrentPostgresServer implements AutoCloseable {
+
+	private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+	private final Path directory = ServerProcess.newDirectory("postgres");
+
+	private final int port = FreePorts.next();
+
+	private final ServerProcess process;
+
+	/** Start a server without {@code fsync}. */
+	public CurrentPostgresServer() {
+		Path program = InstalledServer.POSTGRESQL_CURRENT.program();
+		Path data = this.directory.resolve("data");
+		ServerProcess initdb = ServerProcess.startUnprivileged(this.directory,
+				List.of(program.resolveSibling("initdb").toString(), "--pgdata=" + data, "--username=postgres",
+						"--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync"));
+		initdb.await(TIMEOUT, () -> false);
+		initdb.kill();
+		try {
+			Files.writeString(data.resolve("postgresql.conf"), """
+					listen_addresses = '127.0.0.1'
+					port = %d
+					unix_socket_directories = ''
+					dynamic_shared_memory_type = mmap
+					fsync = off
+					""".formatted(this.port), StandardOpenOption.APPEND);
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException("initdb has failed: " + initdb.log(), ex);
+		}
+		this.process = ServerProcess.startUnprivileged(this.directory,
+				List.of(program.toString(), "-D", data.toString()));
+		if (!this.process.await(TIMEOUT, this::answers)) {
+			throw new IllegalStateException("PostgreSQL does not start: " + this.process.log());
+		}
+	}
+
+	private boolean answers() {
+		try (Connection connection = database().getConnection()) {
+			TestServers.started(InstalledServer.POSTGRESQL_CURRENT.label(),
+					connection.getMetaData().getDatabaseProductVersion() + " (process)");
+			return true;
+		}
+		catch (SQLException ex) {
+			return false;
+		}
+	}
+
+	/**
+	 * Return the server's database, which is empty at first.
+	 * @return its data source, without a pool: every connection is a new one
+	 */
+	public DriverManagerDataSource database() {
+		return new DriverManagerDataSource("jdbc:postgresql://127.0.0.1:" + this.port + "/postgres", "postgres", "");
+	}
+
+	@Override
+	public void close() {
+		if (this.process.isAlive()) {
+			// After signal 9, its shared memory would remain
+			this.process.signal("QUIT");
+			this.process.await(TIMEOUT, () -> false);
+		}
+		this.process.kill();
+		ServerProcess.deleteDirectory(this.directory);
+	}
+
+}
