@@ -16,9 +16,8 @@ enum Engine {
 		return switch (this) {
 			case POSTGRESQL -> {
 				PGSimpleDataSource database = PostgresServer.freshDatabase();
-				yield new DriverManagerDataSource("jdbc:postgresql://127.0.0.1:%d/%s"
-					.formatted(PostgresServer.port(), database.getDatabaseName()), database.getUser(),
-						database.getPassword());
+				yield new DriverManagerDataSource("jdbc:postgresql://127.0.0.1:%d/%s".formatted(PostgresServer.port(),
+						database.getDatabaseName()), database.getUser(), database.getPassword());
 			}
 			case MYSQL -> MySqlServer.freshDatabase();
 			case MARIADB -> (DriverManagerDataSource) MariaDbServer.freshDatabase();

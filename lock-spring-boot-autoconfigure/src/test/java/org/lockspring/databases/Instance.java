@@ -59,7 +59,9 @@ final class Instance implements AutoCloseable {
 		return configure(new HikariDataSource(), database, size);
 	}
 
-	/** Return a pool from which the library can derive none, so that it shares this one. */
+	/**
+	 * Return a pool from which the library can derive none, so that it shares this one.
+	 */
 	static HikariDataSource sharedPool(DriverManagerDataSource database, int size) {
 		return configure(new HikariDataSource() {
 		}, database, size);

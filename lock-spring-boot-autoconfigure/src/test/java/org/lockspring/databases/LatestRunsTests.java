@@ -67,8 +67,8 @@ class LatestRunsTests {
 					rows.add("('%s', '%2$s', 'COMMITTED', 'test', '%2$s', 1)".formatted(this.names.of("job:" + key),
 							first.plusSeconds((long) key * PERIODS + period)));
 				}
-				this.observer
-					.update("INSERT INTO lock_run (name, period, outcome, instance, started_at, millis) VALUES " + rows);
+				this.observer.update(
+						"INSERT INTO lock_run (name, period, outcome, instance, started_at, millis) VALUES " + rows);
 			}
 			this.observer.execute("ANALYZE TABLE lock_run");
 		}

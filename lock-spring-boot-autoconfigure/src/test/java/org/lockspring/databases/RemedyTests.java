@@ -32,7 +32,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("slow")
 class RemedyTests {
 
-	/** SQL, unlike prose and properties, begins in capitals. A label names its database. */
+	/**
+	 * SQL, unlike prose and properties, begins in capitals. A label names its database.
+	 */
 	private static final Pattern STATEMENT = Pattern.compile("(?:(\\w+): )?([A-Z]{3,} .*)", Pattern.DOTALL);
 
 	@Test
@@ -65,11 +67,14 @@ class RemedyTests {
 		// No test server is durable, and none ends idle transactions
 		assertThat(before).anyMatch((assumption) -> assumption.finding() == Finding.VIOLATED)
 			.anyMatch((assumption) -> assumption.statement().contains("stalls inside a transaction"));
-		before.stream().flatMap((assumption) -> statements(engine, assumption)).forEach(new JdbcTemplate(database)::execute);
+		before.stream()
+			.flatMap((assumption) -> statements(engine, assumption))
+			.forEach(new JdbcTemplate(database)::execute);
 		// PostgreSQL reloads its settings in the background
 		Callers.soon()
 			.untilAsserted(() -> assertThat(withStatements(engine, database))
-				.filteredOn((assumption) -> assumption.finding() != Finding.UNCHECKED || !assumption.evidence().isEmpty())
+				.filteredOn(
+						(assumption) -> assumption.finding() != Finding.UNCHECKED || !assumption.evidence().isEmpty())
 				.isNotEmpty()
 				.allMatch((assumption) -> assumption.finding() == Finding.HOLDS));
 	}

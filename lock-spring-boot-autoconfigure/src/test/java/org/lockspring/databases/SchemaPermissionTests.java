@@ -17,7 +17,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-/** {@code initialize-schema=always} for a user who may change rows, but not the schema. */
+/**
+ * {@code initialize-schema=always} for a user who may change rows, but not the schema.
+ */
 @Tag("slow")
 class SchemaPermissionTests {
 

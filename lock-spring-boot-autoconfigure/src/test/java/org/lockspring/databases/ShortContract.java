@@ -30,7 +30,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-/** The main path of each SQL feature, for servers and settings that get no full contract. */
+/**
+ * The main path of each SQL feature, for servers and settings that get no full contract.
+ */
 abstract class ShortContract extends DatabaseFixture {
 
 	private Instance transaction;
