@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -110,32 +111,36 @@ final class LockTable {
 		row.put("predecessor", this.owners.fit(session, predecessor));
 		String acquire = session.dialect().text(SqlText.ENTRY_ACQUIRE);
 		if (acquire.isEmpty()) {
-			return readAndTake(session, row);
+			// A second try usually finds the rival that has won the first
+			return readAndTake(session, row).or(() -> readAndTake(session, row)).orElse(NO_ROW);
 		}
 		return session.query(limitWait(session, acquire), row)
 			.stream()
 			.findFirst()
 			.map((found) -> new Answer(found.number(0) == 1, found.number(1), found.number(2), found.text(3)))
-			.orElseGet(() -> find(session, row));
+			.orElseGet(() -> find(session, row).refused());
 	}
 
-	/** Change the row unless its token has changed since it was read. */
-	private Answer readAndTake(JdbcSession session, Map<String, Object> row) {
+	/**
+	 * Change the row unless its token has changed since it was read.
+	 * @return empty if another request was faster
+	 */
+	private Optional<Answer> readAndTake(JdbcSession session, Map<String, Object> row) {
 		List<SqlRow> found = session.query(FIND, row);
 		if (found.isEmpty()) {
-			session.insertUnlessPresent(limitWait(session, INSERT), row);
-			return find(session, row);
+			return session.insertUnlessPresent(limitWait(session, INSERT), row) ? Optional.of(find(session, row))
+					: Optional.empty();
 		}
 		Answer before = answer(found.get(0), row);
 		boolean own = before.owner.equals(row.get("owner"));
 		if (before.left > 0 && !own && !before.owner.equals(row.get("predecessor"))) {
-			return before;
+			return Optional.of(before);
 		}
 		long increment = own ? 0 : Math.max(1, found.get(0).number(3) + 1 - before.token);
 		row.put("token", before.token);
 		row.put("increment", increment);
-		return (session.update(limitWait(session, TAKE), row) > 0) ? new Answer(true, before.token + increment, 0, "")
-				: find(session, row);
+		return (session.update(limitWait(session, TAKE), row) > 0) ? Optional.of(new Answer(true, before.token + increment, 0, ""))
+				: Optional.empty();
 	}
 
 	List<StoredLock> findAll(String prefix, int limit) {
@@ -249,7 +254,7 @@ final class LockTable {
 
 	private static Answer answer(SqlRow found, Map<String, Object> row) {
 		long left = found.number(2) - found.number(3);
-		return new Answer(left > 0 && found.text(0).equals(row.get("owner")), found.number(1), left, found.text(0));
+		return new Answer(found.text(0).equals(row.get("owner")), found.number(1), left, found.text(0));
 	}
 
 	private Map<String, Object> row(JdbcSession session, LockAttempt attempt) {
@@ -270,6 +275,12 @@ final class LockTable {
 	 * @param owner the owner of the row
 	 */
 	private record Answer(boolean granted, long token, long left, String owner) {
+
+		/** A row of the same owner is no grant, unless this request has written it. */
+		Answer refused() {
+			return new Answer(false, this.token, this.left, this.owner);
+		}
+
 	}
 
 	/**

@@ -21,6 +21,11 @@ class MySqlLockBackendTests extends JdbcLockBackendContract {
 	}
 
 	@Override
+	int statementsToAcquire(boolean newRow) {
+		return newRow ? 3 : 2;
+	}
+
+	@Override
 	String setTimeZone() {
 		return "SET time_zone = '-04:30'";
 	}
