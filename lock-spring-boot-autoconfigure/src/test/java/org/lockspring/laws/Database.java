@@ -5,6 +5,7 @@ import java.util.UUID;
 
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MariaDbServer;
+import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -12,7 +13,10 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** The databases on which generated programs run. */
 enum Database {
 
-	H2("SET LOCK_TIMEOUT 1"), POSTGRESQL("SET lock_timeout = 1"), MARIADB("SET innodb_lock_wait_timeout = 0");
+	H2("SET LOCK_TIMEOUT 1"), POSTGRESQL("SET lock_timeout = 1"), MARIADB("SET innodb_lock_wait_timeout = 0"),
+
+	/** MySQL 8.4, whose shortest lock timeout is one second. */
+	MYSQL("SET innodb_lock_wait_timeout = 1");
 
 	private final String noWait;
 
@@ -31,11 +35,17 @@ enum Database {
 				yield properties("jdbc:postgresql://127.0.0.1:%d/%s".formatted(PostgresServer.port(),
 						database.getDatabaseName()), database.getUser(), database.getPassword());
 			}
-			case MARIADB -> {
-				DriverManagerDataSource database = (DriverManagerDataSource) MariaDbServer.freshDatabase();
-				yield properties(database.getUrl(), database.getUsername(), database.getPassword());
-			}
+			case MARIADB -> properties((DriverManagerDataSource) MariaDbServer.freshDatabase());
+			case MYSQL -> properties(MySqlServer.freshDatabase());
 		};
+	}
+
+	boolean isInnoDb() {
+		return this == MARIADB || this == MYSQL;
+	}
+
+	private static List<String> properties(DriverManagerDataSource database) {
+		return properties(database.getUrl(), database.getUsername(), database.getPassword());
 	}
 
 	private static List<String> properties(String url, String user, String password) {

@@ -75,7 +75,7 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		return this.program.has(Setup.ALL_GUARDS) && this.program.has(Outer.READ_ONLY)
 				&& this.program.before().contains(Step.READ)
 				&& (this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE)
-						|| (this.database == Database.MARIADB && this.program.has(Level.DEFAULT)))
+						|| (this.database.isInnoDb() && this.program.has(Level.DEFAULT)))
 				&& this.locked.lockedReads.stream().anyMatch((read) -> !read.startsWith(this.locked.earlierRivals))
 				&& isSerial(false);
 	}
@@ -96,7 +96,7 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 	private boolean readsUnmanagedSnapshot() {
 		return this.program.has(Setup.NO_AUTO_COMMIT)
 				&& this.program.has(Outer.SYNCHRONIZATION, Outer.AFTER_COMMIT, Outer.LISTENER)
-				&& (this.database == Database.MARIADB || this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE))
+				&& (this.database.isInnoDb() || this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE))
 				&& this.program.before().contains(Step.READ)
 				&& this.locked.lockedReads.stream().anyMatch((read) -> !read.startsWith(this.locked.earlierRivals));
 	}
@@ -112,7 +112,7 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 			// Table scans make the two transactions conflict even on different rows
 			return isSerial(false);
 		}
-		return this.database != Database.MARIADB && this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE)
+		return !this.database.isInnoDb() && this.program.has(Level.REPEATABLE_READ, Level.SERIALIZABLE)
 				&& this.program.has(Outer.OUTER) && this.program.has(Own.REQUIRES_NEW, Own.NOT_SUPPORTED)
 				&& this.locked.missedOwnWrite
 				&& (isConflict(this.locked.failure) || written().equals(this.reference.journals)) && isSerial(false);

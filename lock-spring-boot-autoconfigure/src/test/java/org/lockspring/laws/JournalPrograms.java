@@ -93,7 +93,7 @@ final class JournalPrograms implements ProgramFamily<Step> {
 		List<String> timeout = switch (this.database) {
 			case POSTGRESQL -> List.of("spring.datasource.hikari.data-source-properties.options=-c lock_timeout=50s");
 			case H2 -> List.of("spring.datasource.hikari.connection-init-sql=SET LOCK_TIMEOUT 50000");
-			case MARIADB -> List.of();
+			case MARIADB, MYSQL -> List.of();
 		};
 		return this.instances.computeIfAbsent(List.of(backend, setup, jpa),
 				(key) -> new JournalInstance(backend, setup, jpa, properties(backend, timeout)));

@@ -70,7 +70,7 @@ record JournalRival(Database database, JournalInstance instance, boolean allGuar
 		return !databases().get(0).queryForList(switch (this.database) {
 			case H2 -> "SELECT 1 FROM INFORMATION_SCHEMA.SESSIONS WHERE BLOCKER_ID IS NOT NULL";
 			case POSTGRESQL -> "SELECT 1 FROM pg_locks WHERE NOT granted";
-			case MARIADB -> "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'update journal%'";
+			case MARIADB, MYSQL -> "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'update journal%'";
 		}).isEmpty();
 	}
 

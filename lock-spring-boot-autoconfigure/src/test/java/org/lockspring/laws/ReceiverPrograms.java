@@ -71,7 +71,7 @@ final class ReceiverPrograms implements ProgramFamily<ReceiverPrograms.Step> {
 
 	@Override
 	public boolean isValid(Program<Step> program) {
-		return this.kind != Database.MARIADB || !program.has(Access.R2DBC);
+		return !this.kind.isInnoDb() || !program.has(Access.R2DBC);
 	}
 
 	@Override

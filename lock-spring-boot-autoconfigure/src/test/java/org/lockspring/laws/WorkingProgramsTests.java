@@ -62,7 +62,7 @@ class WorkingProgramsTests {
 	private JdbcTemplate jdbc;
 
 	@ParameterizedTest
-	@EnumSource
+	@EnumSource(names = { "H2", "POSTGRESQL", "MARIADB" })
 	void aListenerUsesALeaseWithOneConnection(Database database) {
 		run(application(database, 1), () -> {
 			if (database == Database.MARIADB) {
@@ -124,7 +124,7 @@ class WorkingProgramsTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@EnumSource(names = { "H2", "POSTGRESQL", "MARIADB" })
 	void theClaimAfterARollbackNeedsNoSecondConnection(Database database) {
 		run(application(database, 1), () -> {
 			try (LockLease lease = transaction().execute((status) -> {
