@@ -237,7 +237,7 @@ final class JdbcSession implements TransactionSession {
 				(usual instanceof ConcurrencyFailureException) ? usual : new CannotAcquireLockException(message, ex);
 			case DUPLICATE_KEY -> new DuplicateKeyException(message, ex);
 			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error);
-			case ABORTED, OTHER ->
+			case OUT_OF_RANGE, ABORTED, OTHER ->
 				(usual instanceof BadSqlGrammarException) ? new UnusableTableException(task, sql, ex, error) : usual;
 		};
 	}

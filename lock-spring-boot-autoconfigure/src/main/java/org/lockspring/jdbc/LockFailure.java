@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlError;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
@@ -76,7 +77,8 @@ final class LockFailure {
 		else if (state(error).startsWith("42")) {
 			remedy = "Check that the database of spring.datasource.url exists, and that its user may connect";
 		}
-		else if (state(error).equals(OUT_OF_RANGE)) {
+		else if (state(error).equals(OUT_OF_RANGE) || (database != null && error instanceof SQLException sql
+&& database.dialect().classify(state(sql), sql.getErrorCode()) == SqlError.OUT_OF_RANGE)) {
 			remedy = ("The lock's token has reached the maximum. To restart it from the database's clock, run: "
 					+ "UPDATE %s SET token = 1 WHERE token = %d")
 				.formatted(table, Long.MAX_VALUE);

@@ -50,6 +50,8 @@ abstract class InnoDbDialect extends SqlDialect {
 			// A deadlock; the row has changed since the snapshot
 			case 1213, 1020 -> SqlError.CONFLICT;
 			case 1062 -> SqlError.DUPLICATE_KEY;
+			// Connector/J reports the SQL state of a text that is too long
+			case 1264, 1690 -> SqlError.OUT_OF_RANGE;
 			// No such table; no such schema
 			case 1146, 1049 -> SqlError.MISSING_TABLE;
 			// On the schema, the table, a column

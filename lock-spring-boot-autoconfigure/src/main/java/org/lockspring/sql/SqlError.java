@@ -18,6 +18,9 @@ public enum SqlError {
 	/** A row with the same key exists. */
 	DUPLICATE_KEY,
 
+	/** A number does not fit its column. */
+	OUT_OF_RANGE,
+
 	/** The table does not exist. */
 	MISSING_TABLE,
 

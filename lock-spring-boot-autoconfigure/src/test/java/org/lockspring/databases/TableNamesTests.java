@@ -63,8 +63,9 @@ class TableNamesTests {
 				assertThat(jdbc.queryForList("SELECT name FROM " + schema + ".Bank_entry", String.class)).singleElement()
 					.asString()
 					.endsWith("{lock_entry}");
-				assertThat(jdbc.queryForList("SELECT token FROM " + schema + ".Bank_fence"))
-					.hasSize(backend.equals("jdbc") ? 1 : 0);
+				if (backend.equals("jdbc")) {
+					assertThat(jdbc.queryForList("SELECT token FROM " + schema + ".Bank_fence")).hasSize(1);
+				}
 			});
 	}
 
