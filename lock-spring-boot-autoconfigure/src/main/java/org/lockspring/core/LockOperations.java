@@ -23,6 +23,8 @@ import org.lockspring.fencing.StaleFencingTokenException;
  * <p>
  * Locks are reentrant: if the caller already holds a valid lease of the same key, it uses
  * that lease and its token again, without a request to the store.
+ * <p>
+ * If the critical section is one transaction, prefer {@code LockedTransactionTemplate}.
  *
  * @since 0.1.0
  */

@@ -332,7 +332,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		String name = String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
 		String expected = lease.request().transaction();
 		// The method may begin another transaction than its own, or none
-		boolean whole = transaction != null && (expected.equals(name) || expected.startsWith(name + "("));
+		boolean whole = transaction != null && consistsOf(lease.request(), name);
 		FencedLease fenced = new FencedLease(lease, transaction, whole);
 		boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
 		try {
@@ -370,6 +370,11 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 			}
 		}
 		FencedLeases.register(fenced, lease, transaction);
+	}
+
+	/** Return whether a request declares a transaction, with or without a signature. */
+	static boolean consistsOf(LockRequest request, String transaction) {
+		return request.transaction().equals(transaction) || request.transaction().startsWith(transaction + "(");
 	}
 
 	/**

@@ -44,7 +44,10 @@ final class Journal {
 
 	enum Entry {
 
-		TEMPLATE, FIRST_CALL, LATER_CALL, REGISTRY, WITH, ONCE, LEADER, SENDER
+		TEMPLATE, FIRST_CALL, LATER_CALL, REGISTRY, WITH, ONCE, LEADER, SENDER,
+
+		/** A later call of a {@code LockedTransactionTemplate}. */
+		LOCKED_TRANSACTION
 
 	}
 
@@ -155,6 +158,13 @@ final class Journal {
 		return program.has(Entry.FIRST_CALL, Entry.LATER_CALL, Entry.ONCE);
 	}
 
+	/**
+	 * Return whether the entry point itself begins the critical section's transaction.
+	 */
+	static boolean declaresTransaction(Program<Step> program) {
+		return (isAnnotated(program) || program.has(Entry.LOCKED_TRANSACTION)) && !program.has(Own.UNDECLARED);
+	}
+
 	static boolean usesJpa(Program<Step> program) {
 		return program.has(Access.JPA, Access.OPEN_IN_VIEW);
 	}
@@ -173,15 +183,17 @@ final class Journal {
 	}
 
 	private static boolean isOffered(Program<Step> program) {
-		return Stream
-			.of(locksInTransaction(program) && program.has(Entry.REGISTRY, Entry.WITH, Entry.LEADER, Entry.SENDER,
-					Step.LOSE, Step.REVOKE, Start.OVERTAKEN),
-					hasImplicitTransaction(program) && isAnnotated(program)
-							&& program.has(Own.REQUIRES_NEW, Own.NOT_SUPPORTED, Own.NEVER),
-					program.has(Entry.WITH, Entry.LEADER, Entry.SENDER) && !program.has(Start.GRANTED),
-					program.has(Mode.EFFICIENCY)
-							&& program.has(Entry.ONCE, Entry.SENDER, Entry.LEADER, Step.WRITE_REDIS),
-					program.has(Step.WRITE_REDIS, Step.WRITE_SECOND) && !program.has(Setup.ALL_GUARDS))
+		return Stream.of(
+				locksInTransaction(program) && program.has(Entry.REGISTRY, Entry.WITH, Entry.LEADER, Entry.SENDER,
+						Step.LOSE, Step.REVOKE, Start.OVERTAKEN),
+				hasImplicitTransaction(program) && isAnnotated(program)
+						&& program.has(Own.REQUIRES_NEW, Own.NOT_SUPPORTED, Own.NEVER),
+				program.has(Entry.WITH, Entry.LEADER, Entry.SENDER) && !program.has(Start.GRANTED),
+				program.has(Entry.LOCKED_TRANSACTION) && program.has(Own.UNDECLARED, Start.SKIPPED),
+				program.has(Entry.LOCKED_TRANSACTION) && locksInTransaction(program)
+						&& !(program.has(Own.REQUIRED) && program.has(Level.DEFAULT)),
+				program.has(Mode.EFFICIENCY) && program.has(Entry.ONCE, Entry.SENDER, Entry.LEADER, Step.WRITE_REDIS),
+				program.has(Step.WRITE_REDIS, Step.WRITE_SECOND) && !program.has(Setup.ALL_GUARDS))
 			.noneMatch(Boolean::booleanValue);
 	}
 

@@ -82,6 +82,9 @@ abstract class JournalContract {
 			LEADER OUTER: [ READ LOSE RIVAL WRITE ] | serial
 			WITH OUTER: LOSE RIVAL [ WRITE ] | lost, nothing committed
 			LATER_CALL OVERTAKEN REQUIRED: [ ] | lost, nothing committed
+			LOCKED_TRANSACTION OVERTAKEN REQUIRED: [ WRITE ] | lost, nothing committed
+			OPEN_IN_VIEW LOCKED_TRANSACTION REQUIRED: READ RIVAL [ WRITE ] | serial
+			TRANSACTION LOCKED_TRANSACTION REQUIRED: [ WRITE ROLLBACK_ONLY ] | transparent
 			: [ READ LOSE RIVAL_NEW WRITE ] | lost, nothing committed
 			SENDER: LOSE RIVAL_NEW [ WRITE ] | lost, nothing committed
 			ALL_GUARDS: [ WRITE_REDIS LOSE RIVAL WRITE_REDIS ] | outcome unknown

@@ -25,11 +25,15 @@ import org.lockspring.laws.Journal.Own;
 import org.lockspring.laws.Journal.Start;
 import org.lockspring.laws.Journal.Step;
 import org.lockspring.testing.CheckedThread;
+import org.lockspring.transaction.LockedTransactionTemplate;
 import org.lockspring.transaction.TransactionFence;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.util.ReflectionTestUtils;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -47,6 +51,8 @@ final class JournalEntry implements AutoCloseable {
 	private LockLease lease;
 
 	private String header;
+
+	private LockedTransactionTemplate template;
 
 	private Runnable release = () -> {
 	};
@@ -80,6 +86,10 @@ final class JournalEntry implements AutoCloseable {
 			declared.setIsolationLevelName("ISOLATION_" + this.program.get(Level.class));
 		}
 		controls.declared = declared;
+		if (this.program.has(Entry.LOCKED_TRANSACTION)) {
+			this.template = new LockedTransactionTemplate(this.instance.locks(),
+					this.instance.get(PlatformTransactionManager.class), declared);
+		}
 		// The fence learns from the first call of a method, and this is another method
 		// now
 		((Map<?, ?>) ReflectionTestUtils.getField(this.instance.get(TransactionFence.class), "sufficient")).clear();
@@ -88,8 +98,9 @@ final class JournalEntry implements AutoCloseable {
 				.executeWithoutResult((status) -> new JdbcTemplate(this.instance.get(DataSource.class))
 					.update("DELETE FROM lock_run WHERE period = 'forever'"));
 		}
-		if (this.program.has(Entry.LATER_CALL) || (this.program.has(Entry.ONCE) && this.program.has(Start.SKIPPED))) {
-			Runnable first = () -> method().accept(() -> {
+		if (this.program.has(Entry.LATER_CALL, Entry.LOCKED_TRANSACTION)
+				|| (this.program.has(Entry.ONCE) && this.program.has(Start.SKIPPED))) {
+			Runnable first = () -> enter((status) -> {
 			});
 			if (this.program.has(Own.MANDATORY)) {
 				this.instance.transaction(Propagation.REQUIRED).executeWithoutResult((status) -> first.run());
@@ -114,7 +125,8 @@ final class JournalEntry implements AutoCloseable {
 		};
 	}
 
-	void call(Runnable section) {
+	/** Run a section, which receives the transaction that the entry point declares. */
+	void call(Consumer<TransactionStatus> section) {
 		try {
 			enter(section);
 		}
@@ -125,7 +137,9 @@ final class JournalEntry implements AutoCloseable {
 		}
 	}
 
-	private void enter(Runnable section) {
+	private void enter(Consumer<TransactionStatus> body) {
+		Runnable section = () -> body.accept(
+				Journal.declaresTransaction(this.program) ? TransactionAspectSupport.currentTransactionStatus() : null);
 		LockCallback<Boolean, RuntimeException> callback = (held) -> {
 			section.run();
 			return true;
@@ -136,6 +150,10 @@ final class JournalEntry implements AutoCloseable {
 			case LEADER -> this.instance.get(JournalApplication.Leader.class).lead(section);
 			case SENDER -> this.instance.get(SenderLocks.class).execute(this.header, Journal.KEY, callback);
 			case REGISTRY -> withRegistry(section);
+			case LOCKED_TRANSACTION -> this.template.execute(request(this.program), (status) -> {
+				body.accept(status);
+				return true;
+			});
 			case TEMPLATE -> {
 				if (this.program.has(Start.SKIPPED)) {
 					assertThat(this.instance.locks().tryExecute(request(this.program), callback)).isEmpty();

@@ -24,7 +24,6 @@ import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Propagation;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -143,8 +142,7 @@ final class JournalRun {
 					this.overtaken = contend(false);
 				});
 			}
-			this.entry.call(!Journal.isAnnotated(this.program) ? this::declaredSection : () -> section(
-					this.program.has(Own.UNDECLARED) ? null : TransactionAspectSupport.currentTransactionStatus()));
+			this.entry.call(Journal.declaresTransaction(this.program) ? this::section : (none) -> declaredSection());
 		}
 		else {
 			if (Journal.hasImplicitTransaction(this.program) && this.program.has(Outer.AFTER_COMMIT, Outer.LISTENER)
@@ -168,7 +166,7 @@ final class JournalRun {
 			declaredSection();
 			return;
 		}
-		boolean declared = Journal.isAnnotated(this.program) && !this.program.has(Own.UNDECLARED);
+		boolean declared = Journal.declaresTransaction(this.program);
 		Propagation propagation = (declared && this.program.has(Own.NESTED)) ? Propagation.NESTED
 				: Propagation.REQUIRED;
 		if (this.program.has(Outer.AFTER_COMMIT, Outer.LISTENER)) {

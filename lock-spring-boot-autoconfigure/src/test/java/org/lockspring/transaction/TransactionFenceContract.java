@@ -239,6 +239,31 @@ abstract class TransactionFenceContract {
 	}
 
 	@Test
+	void lockedTransactionWaitsForAStalledOneAndReadsItsWrite() throws Exception {
+		Client stalled = client();
+		Client newer = client();
+		LockedTransactionTemplate template = new LockedTransactionTemplate(newer.locks, newer.manager);
+		// Only later calls rely on one claim
+		template.execute(Client.REQUEST, (status) -> true);
+		CountDownLatch began = new CountDownLatch(1);
+		Future<?> second = new LockedTransactionTemplate(stalled.locks, stalled.manager).execute(Client.REQUEST,
+				(status) -> {
+					int read = stalled.balance();
+					this.store.reset();
+					Future<?> overtaking = this.threads.submit(() -> template.execute(Client.REQUEST, (other) -> {
+						began.countDown();
+						newer.write(newer.balance() + 10);
+						return true;
+					}));
+					assertHappens(began, false);
+					stalled.write(read + 50);
+					return overtaking;
+				});
+		second.get(10, TimeUnit.SECONDS);
+		assertThat(newer.balance()).isEqualTo(60);
+	}
+
+	@Test
 	void noUpdateIsLostAlthoughTheStoreForgets() throws Exception {
 		AtomicInteger successes = new AtomicInteger();
 		List<Future<?>> workers = new ArrayList<>();
