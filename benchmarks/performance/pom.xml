@@ -16,6 +16,11 @@
 		<maven.install.skip>true</maven.install.skip>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<benchmarks.contestants/>
+		<benchmarks.job.jfr/>
+		<benchmarks.job.rounds/>
+		<benchmarks.job.scenarios/>
+		<benchmarks.job.seconds/>
+		<benchmarks.job.warm-up/>
 		<benchmarks.only/>
 		<benchmarks.smoke>false</benchmarks.smoke>
 		<jmh.version>1.37</jmh.version>
@@ -145,6 +150,11 @@
 								<classpath/>
 								<argument>-Dbenchmarks.only=${benchmarks.only}</argument>
 								<argument>-Dbenchmarks.contestants=${benchmarks.contestants}</argument>
+								<argument>-Dbenchmarks.job.jfr=${benchmarks.job.jfr}</argument>
+								<argument>-Dbenchmarks.job.rounds=${benchmarks.job.rounds}</argument>
+								<argument>-Dbenchmarks.job.scenarios=${benchmarks.job.scenarios}</argument>
+								<argument>-Dbenchmarks.job.seconds=${benchmarks.job.seconds}</argument>
+								<argument>-Dbenchmarks.job.warm-up=${benchmarks.job.warm-up}</argument>
 								<argument>-Dbenchmarks.smoke=${benchmarks.smoke}</argument>
 								<argument>-Dbenchmarks.output=${project.build.directory}</argument>
 								<argument>org.lockspring.benchmarks.Benchmarks</argument>

@@ -22,9 +22,9 @@ import org.springframework.context.annotation.Lazy;
 class AccountApplication {
 
 	@Bean
-	@Lazy // only one contestant connects
-	Contestant redisson(@Value("${spring.data.redis.port}") int port) {
-		return Contestants.REDISSON.start(port, Contestants.TTL);
+	@Lazy // only its own contestants connect
+	Redisson redisson(@Value("${spring.data.redis.port}") int port) {
+		return new Redisson(port, Contestants.TTL, false);
 	}
 
 }

@@ -1,5 +1,6 @@
 package org.lockspring.benchmarks;
 
+import java.time.Duration;
 import java.util.Objects;
 
 import org.lockspring.LockMode;
@@ -27,6 +28,35 @@ class Accounts {
 	@Transactional
 	void depositForUpdate(long id) {
 		deposit(id, " FOR UPDATE");
+	}
+
+	@Transactional
+	void depositWithAdvisoryLock(long id) {
+		this.jdbc.queryForObject("SELECT pg_advisory_xact_lock(?)", String.class, id);
+		deposit(id, "");
+	}
+
+	@Transactional
+	void depositWithClaim(long id, long token) {
+		Contestant.require(this.jdbc.update("UPDATE account_fence SET token = ? WHERE id = ? AND token <= ?", token, id,
+				token) == 1, "stale token");
+		deposit(id, "");
+	}
+
+	/** For callers that begin the transaction themselves. */
+	void depositInOpenTransaction(long id) {
+		deposit(id, "");
+	}
+
+	@Transactional
+	@DistributedLock(key = "held", mode = LockMode.CORRECTNESS)
+	void hold(Duration time) {
+		try {
+			Thread.sleep(time.toMillis());
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
 	}
 
 	@Transactional

@@ -6,29 +6,42 @@ import java.util.function.LongConsumer;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.transaction.LockedTransactionTemplate;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * The ways to protect the row of a whole job.
+ * The ways to protect the row of a whole job. Those that the targets compare are
+ * adjacent, so they take their turns one after the other.
  */
 enum JobContestants {
 
 	FOR_UPDATE("SELECT ... FOR UPDATE, no lock", AccountApplication.class,
 			(context) -> context.getBean(Accounts.class)::depositForUpdate),
 
+	ADVISORY("pg_advisory_xact_lock by hand", AccountApplication.class,
+			(context) -> context.getBean(Accounts.class)::depositWithAdvisoryLock),
+
+	TRANSACTION("CORRECTNESS, backend transaction", LockingAccountApplication.class, JobContestants::annotation,
+			"lock.correctness.backend=transaction"),
+
+	JDBC("CORRECTNESS, backend jdbc", LockingAccountApplication.class, JobContestants::annotation,
+			"lock.correctness.backend=jdbc"),
+
+	REDISSON_FENCED("Redisson RFencedLock, claim by hand", AccountApplication.class, JobContestants::redissonFenced),
+
 	REDISSON("Redisson RLock", AccountApplication.class, JobContestants::redisson),
 
+	CORRECTNESS("CORRECTNESS, annotation", LockingAccountApplication.class, JobContestants::annotation),
+
+	LOCKED_TRANSACTION("CORRECTNESS, LockedTransactionTemplate", LockingAccountApplication.class,
+			JobContestants::lockedTransaction),
+
+	CORRECTNESS_TEMPLATE("CORRECTNESS, LockTemplate", LockingAccountApplication.class, JobContestants::template),
+
 	EFFICIENCY("EFFICIENCY, annotation", LockingAccountApplication.class,
-			(context) -> context.getBean(Accounts.class)::depositEfficiently),
-
-	CORRECTNESS("CORRECTNESS, annotation", LockingAccountApplication.class,
-			(context) -> context.getBean(Accounts.class)::depositCorrectly),
-
-	TRANSACTION(WholeJob.TRANSACTION, LockingAccountApplication.class,
-			(context) -> context.getBean(Accounts.class)::depositCorrectly, "lock.correctness.backend=transaction"),
-
-	CORRECTNESS_TEMPLATE("CORRECTNESS, template", LockingAccountApplication.class, JobContestants::template);
+			(context) -> context.getBean(Accounts.class)::depositEfficiently);
 
 	private final String title;
 
@@ -50,14 +63,21 @@ enum JobContestants {
 		return this.title;
 	}
 
+	/** Return whether this contestant represents its backend among waiters. */
+	boolean hasWaiters() {
+		return this == TRANSACTION || this == JDBC || this == CORRECTNESS;
+	}
+
 	/**
 	 * Start the application.
+	 * @param name keeps its locks apart from those of other applications
 	 * @param port of a Redis on this machine
 	 * @param url of an empty database
 	 */
-	ConfigurableApplicationContext start(int port, String url) {
+	ConfigurableApplicationContext start(String name, int port, String url) {
 		return OurLocks.application(this.application, port, Contestants.TTL)
-			.properties("spring.datasource.url=" + url, "lock.efficiency.backend=redis",
+			.properties("spring.datasource.url=" + url, "spring.application.name=" + name,
+					"spring.datasource.hikari.maximum-pool-size=16", "lock.efficiency.backend=redis",
 					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always")
 			.properties(this.properties)
 			.run();
@@ -70,22 +90,43 @@ enum JobContestants {
 		return this.job.apply(context);
 	}
 
+	private static LongConsumer annotation(ApplicationContext context) {
+		return context.getBean(Accounts.class)::depositCorrectly;
+	}
+
 	private static LongConsumer redisson(ApplicationContext context) {
 		Accounts accounts = context.getBean(Accounts.class);
-		Contestant redisson = context.getBean(Contestant.class);
+		Redisson redisson = context.getBean(Redisson.class);
 		return (id) -> redisson.locked("account:" + id, () -> accounts.deposit(id));
+	}
+
+	private static LongConsumer redissonFenced(ApplicationContext context) {
+		Accounts accounts = context.getBean(Accounts.class);
+		Redisson redisson = context.getBean(Redisson.class);
+		return (id) -> redisson.fenced("fenced:" + id, (token) -> accounts.depositWithClaim(id, token));
 	}
 
 	private static LongConsumer template(ApplicationContext context) {
 		Accounts accounts = context.getBean(Accounts.class);
 		LockTemplate template = context.getBean(LockTemplate.class);
-		String transaction = Accounts.class.getName() + ".deposit";
-		return (id) -> template.execute(
-				LockRequest.of("account:" + id).withMode(LockMode.CORRECTNESS).withTransaction(transaction),
-				(lease) -> {
-					accounts.deposit(id);
-					return null;
-				});
+		return (id) -> template.execute(request(id), (lease) -> {
+			accounts.deposit(id);
+			return null;
+		});
+	}
+
+	private static LongConsumer lockedTransaction(ApplicationContext context) {
+		Accounts accounts = context.getBean(Accounts.class);
+		LockedTransactionTemplate template = new LockedTransactionTemplate(context.getBean(LockTemplate.class),
+				context.getBean(PlatformTransactionManager.class));
+		return (id) -> template.execute(request(id), (status) -> {
+			accounts.depositInOpenTransaction(id);
+			return null;
+		});
+	}
+
+	private static LockRequest request(long id) {
+		return LockRequest.of("account:" + id).withMode(LockMode.CORRECTNESS);
 	}
 
 }

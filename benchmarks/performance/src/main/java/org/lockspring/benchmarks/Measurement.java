@@ -1,6 +1,7 @@
 package org.lockspring.benchmarks;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * What was measured of one contestant: one number for each iteration or round.
@@ -18,6 +19,21 @@ record Measurement(String workload, String contestant, String metric, String uni
 			throw new IllegalArgumentException("Nothing measured: " + workload + " " + contestant + " " + metric);
 		}
 		samples = List.copyOf(samples);
+	}
+
+	/** Return the ratio to another contestant, for each round that both have run. */
+	Measurement dividedBy(Measurement other) {
+		return new Measurement(this.workload, this.contestant, this.metric, "x " + other.contestant,
+				IntStream.range(0, Math.min(this.samples.size(), other.samples.size()))
+					.mapToObj((round) -> this.samples.get(round) / other.samples.get(round))
+					.toList());
+	}
+
+	/** Return the median, and the range if there are several samples. */
+	String text() {
+		String median = Numbers.text(median());
+		return (this.samples.size() > 1) ? "%s (%s to %s)".formatted(median, Numbers.text(min()), Numbers.text(max()))
+				: median;
 	}
 
 	double median() {

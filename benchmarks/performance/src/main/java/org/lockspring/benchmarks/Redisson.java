@@ -2,6 +2,7 @@ package org.lockspring.benchmarks;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 import org.redisson.api.RFencedLock;
 import org.redisson.api.RLock;
@@ -31,10 +32,7 @@ final class Redisson implements Contestant {
 	public void locked(String key, Runnable body) {
 		long wait = Contestants.WAIT.toMillis();
 		if (this.fenced) {
-			RFencedLock lock = this.client.getFencedLock(key);
-			Contestant.require(lock.tryLockAndGetToken(wait, this.ttl, TimeUnit.MILLISECONDS) != null, "busy");
-			body.run();
-			lock.unlock();
+			fenced(key, (token) -> body.run());
 			return;
 		}
 		RLock lock = this.client.getLock(key);
@@ -45,6 +43,15 @@ final class Redisson implements Contestant {
 			throw new IllegalStateException(ex);
 		}
 		body.run();
+		lock.unlock();
+	}
+
+	/** Run a body with the token of an {@link RFencedLock}. */
+	void fenced(String key, LongConsumer body) {
+		RFencedLock lock = this.client.getFencedLock(key);
+		Long token = lock.tryLockAndGetToken(Contestants.WAIT.toMillis(), this.ttl, TimeUnit.MILLISECONDS);
+		Contestant.require(token != null, "busy");
+		body.accept(token);
 		lock.unlock();
 	}
 

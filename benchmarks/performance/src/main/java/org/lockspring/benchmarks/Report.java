@@ -79,7 +79,7 @@ final class Report {
 			String metric = measurement.metric() + ", " + measurement.unit();
 			metrics.add(metric);
 			rows.computeIfAbsent(measurement.contestant(), (name) -> new LinkedHashMap<>())
-				.put(metric, cell(measurement));
+				.put(metric, measurement.text());
 		}
 		StringBuilder text = new StringBuilder("| | " + String.join(" | ", metrics) + " |\n");
 		text.append("| --- |").append(" ---: |".repeat(metrics.size())).append('\n');
@@ -89,13 +89,6 @@ final class Report {
 			text.append("| ").append(String.join(" | ", row)).append(" |\n");
 		});
 		return text.toString();
-	}
-
-	private static String cell(Measurement measurement) {
-		String median = Numbers.text(measurement.median());
-		return (measurement.samples().size() > 1)
-				? "%s (%s to %s)".formatted(median, Numbers.text(measurement.min()), Numbers.text(measurement.max()))
-				: median;
 	}
 
 	private String json() {

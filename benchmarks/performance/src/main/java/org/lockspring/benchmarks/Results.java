@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalDouble;
 
 /**
@@ -61,6 +62,10 @@ final class Results {
 
 	Map<String, String> skipped() {
 		return this.skipped;
+	}
+
+	Optional<Measurement> find(String workload, String contestant, String metric) {
+		return Optional.ofNullable(this.measurements.get(workload + "/" + contestant + "/" + metric));
 	}
 
 	OptionalDouble max(String workload, String contestant, String metric) {

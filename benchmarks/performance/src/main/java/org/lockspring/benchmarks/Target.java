@@ -1,7 +1,7 @@
 package org.lockspring.benchmarks;
 
 import java.util.Locale;
-import java.util.OptionalDouble;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -11,20 +11,21 @@ import java.util.function.Function;
  * @param text what has to be how large
  * @param atLeast whether more is better
  * @param limit the worst number that is good enough
- * @param measured finds the number in the results
+ * @param measured finds the samples, whose median counts
  */
-record Target(String workload, String text, boolean atLeast, double limit, Function<Results, OptionalDouble> measured) {
+record Target(String workload, String text, boolean atLeast, double limit,
+		Function<Results, Optional<Measurement>> measured) {
 
 	/**
 	 * Return one row of a Markdown table, or nothing if this was not measured.
 	 */
 	String row(Results results) {
-		OptionalDouble number = this.measured.apply(results);
+		Optional<Measurement> number = this.measured.apply(results);
 		if (number.isEmpty()) {
 			return "";
 		}
-		return String.format(Locale.ROOT, "| %s | %s | %s | %s |%n", this.workload, this.text,
-				Numbers.text(number.getAsDouble()), isMet(number.getAsDouble()) ? "met" : "**missed**");
+		return String.format(Locale.ROOT, "| %s | %s | %s | %s |%n", this.workload, this.text, number.get().text(),
+				isMet(number.get().median()) ? "met" : "**missed**");
 	}
 
 	private boolean isMet(double number) {

@@ -3,6 +3,7 @@ package org.lockspring.benchmarks;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.Function;
 import java.util.stream.DoubleStream;
@@ -105,33 +106,36 @@ final class Targets {
 		}
 	}
 
-	/**
-	 * The backend 'transaction' must also be twice as fast as CORRECTNESS was before it.
-	 * That was at most 0.37 x FOR UPDATE, so the target for FOR UPDATE includes it.
-	 */
 	private void wholeJob() {
-		String efficiency = JobContestants.EFFICIENCY.title();
-		String correctness = JobContestants.CORRECTNESS.title();
-		String redisson = JobContestants.REDISSON.title();
-		wholeJob(correctness, 0.85, efficiency);
-		wholeJob(correctness, 1.3, redisson);
-		wholeJob(JobContestants.CORRECTNESS_TEMPLATE.title(), 0.8, efficiency);
-		wholeJob(WholeJob.TRANSACTION, 0.8, JobContestants.FOR_UPDATE.title());
-		wholeJob(WholeJob.TRANSACTION, 1.5, redisson);
-		for (String ours : List.of(correctness, WholeJob.TRANSACTION)) {
-			atMost(WholeJob.ID, ours, 4, " SQL statements",
-					(results) -> results.median(WholeJob.ID, ours, WholeJob.STATEMENTS));
+		wholeJob(JobContestants.CORRECTNESS, JobContestants.REDISSON, 1.1, 1.3, 1.6, 1.0, 1.2, 1.1);
+		wholeJob(JobContestants.TRANSACTION, JobContestants.ADVISORY, 0.8, 0.8, 0.8, 0.95, 0.8, 0.95);
+		wholeJob(JobContestants.LOCKED_TRANSACTION, JobContestants.CORRECTNESS, 0.95, 0.95, 0.95, 0.95, 0.95, 0.95);
+		String waiters = JobScenario.WAITERS.title();
+		for (JobContestants ours : JobContestants.values()) {
+			if (ours.hasWaiters()) {
+				add(WholeJob.ID, ours.title() + ", " + waiters, true, 0.7, " x without them",
+						(results) -> results.find(WholeJob.ID, ours.title(), waiters));
+			}
+		}
+		for (JobContestants ours : List.of(JobContestants.CORRECTNESS, JobContestants.LOCKED_TRANSACTION,
+				JobContestants.TRANSACTION)) {
+			atMost(WholeJob.ID, ours.title(), 4, " " + WholeJob.DATABASE_TRIPS,
+					(results) -> results.median(WholeJob.ID, ours.title(), WholeJob.DATABASE_TRIPS));
 		}
 	}
 
-	/** Every column has to reach the target, so the smallest ratio counts. */
-	private void wholeJob(String ours, double limit, String other) {
-		atLeast(WholeJob.ID, ours, limit, " x " + other + ", in each column",
-				(results) -> WholeJob.COLUMNS.stream()
-					.map((column) -> divide(results.median(WholeJob.ID, ours, column),
-							results.median(WholeJob.ID, other, column)))
-					.flatMapToDouble(OptionalDouble::stream)
-					.min());
+	/**
+	 * Compare each round by itself, because the machine's speed varies between rounds.
+	 * @param limits in the order of the scenarios
+	 */
+	private void wholeJob(JobContestants ours, JobContestants other, double... limits) {
+		for (int i = 0; i < limits.length; i++) {
+			String scenario = JobScenario.values()[i].title();
+			add(WholeJob.ID, ours.title() + ", " + scenario, true, limits[i], " x " + other.title(),
+					(results) -> results.find(WholeJob.ID, ours.title(), scenario)
+						.flatMap(
+								(rounds) -> results.find(WholeJob.ID, other.title(), scenario).map(rounds::dividedBy)));
+		}
 	}
 
 	private void costs() {
@@ -152,14 +156,26 @@ final class Targets {
 
 	private void atLeast(String workload, String what, double limit, String unit,
 			Function<Results, OptionalDouble> measured) {
-		this.targets
-			.add(new Target(workload, what + ": at least " + Numbers.text(limit) + unit, true, limit, measured));
+		add(workload, what, true, limit, unit, oneSample(workload, what, unit, measured));
 	}
 
 	private void atMost(String workload, String what, double limit, String unit,
 			Function<Results, OptionalDouble> measured) {
-		this.targets
-			.add(new Target(workload, what + ": at most " + Numbers.text(limit) + unit, false, limit, measured));
+		add(workload, what, false, limit, unit, oneSample(workload, what, unit, measured));
+	}
+
+	private void add(String workload, String what, boolean atLeast, double limit, String unit,
+			Function<Results, Optional<Measurement>> measured) {
+		String text = what + (atLeast ? ": at least " : ": at most ") + Numbers.text(limit) + unit;
+		this.targets.add(new Target(workload, text, atLeast, limit, measured));
+	}
+
+	private static Function<Results, Optional<Measurement>> oneSample(String workload, String what, String unit,
+			Function<Results, OptionalDouble> measured) {
+		return (results) -> measured.apply(results)
+			.stream()
+			.mapToObj((number) -> new Measurement(workload, what, "target", unit, List.of(number)))
+			.findFirst();
 	}
 
 	private static Function<Results, OptionalDouble> ratio(String workload, String metric, Contestants ours,

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import org.lockspring.testing.FreePorts;
-import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
  * Measures the whole job that a lock protects. Users compare it, and not the lock alone.
@@ -17,14 +17,8 @@ final class WholeJob implements Workload {
 
 	static final String ID = "whole-job";
 
-	static final List<String> COLUMNS = List.of("1 thread", "8 threads, separate rows", "8 threads, one row");
-
-	static final String STATEMENTS = "SQL statements";
-
-	/** The title of the contestant that needs no Redis. */
-	static final String TRANSACTION = "CORRECTNESS, backend transaction";
-
-	private static final int ROUNDS = 5;
+	/** The driver sends BEGIN together with the next statement. */
+	static final String DATABASE_TRIPS = "round trips to PostgreSQL";
 
 	@Override
 	public String id() {
@@ -38,30 +32,18 @@ final class WholeJob implements Workload {
 
 	@Override
 	public void run(Session session) throws IOException {
-		try (EmbeddedPostgres server = start()) {
-			countStatements(session, server);
-			for (int round = 0; round < (session.smoke() ? 0 : ROUNDS); round++) {
-				measure(session, server);
+		try (EmbeddedPostgres server = start(); Jvm program = startProgram(session, server)) {
+			for (String line = program.await(); !line.isEmpty(); line = program.await()) {
+				String[] sample = line.split("\t", -1);
+				session.results().add(ID, sample[0], sample[1], sample[2], Double.parseDouble(sample[3]));
 			}
 		}
 	}
 
-	private static void countStatements(Session session, EmbeddedPostgres server) {
-		for (JobContestants contestant : JobContestants.values()) {
-			// PostgreSQL does not count COMMIT once the driver has prepared it
-			double[] told = run(session, server, contestant, "&prepareThreshold=0", 200);
-			session.results().add(ID, contestant.title(), STATEMENTS, "per job", told[COLUMNS.size()]);
-		}
-	}
-
-	private static void measure(Session session, EmbeddedPostgres server) {
-		for (JobContestants contestant : JobContestants.values()) {
-			// Counting would slow down every statement
-			double[] told = run(session, server, contestant, "&options=-c%20pg_stat_statements.track=none", 2000);
-			for (int i = 0; i < COLUMNS.size(); i++) {
-				session.results().add(ID, contestant.title(), COLUMNS.get(i), "1/s", told[i]);
-			}
-		}
+	private static Jvm startProgram(Session session, EmbeddedPostgres server) {
+		List<Object> arguments = new ArrayList<>(List.of(session.redis().port(), server.getPort()));
+		arguments.addAll(JobSettings.arguments());
+		return Jvm.start(WholeJobProgram.class, arguments.toArray());
 	}
 
 	/**
@@ -77,23 +59,8 @@ final class WholeJob implements Workload {
 			.setDataDirectory(Files.createTempDirectory(output, "postgres"))
 			.setServerConfig("fsync", "on")
 			.setServerConfig("synchronous_commit", "on")
-			.setServerConfig("shared_preload_libraries", "pg_stat_statements")
+			.setServerConfig("max_connections", "500")
 			.start();
-	}
-
-	/**
-	 * In an empty database, without the tokens and the dead rows of other contestants.
-	 */
-	private static double[] run(Session session, EmbeddedPostgres server, JobContestants contestant, String parameters,
-			int millis) {
-		session.redis().flush();
-		JdbcTemplate admin = new JdbcTemplate(server.getPostgresDatabase());
-		admin.execute("DROP DATABASE IF EXISTS job WITH (FORCE)");
-		admin.execute("CREATE DATABASE job");
-		String url = server.getJdbcUrl("postgres", "job") + parameters;
-		try (Jvm program = Jvm.start(WholeJobProgram.class, contestant, session.redis().port(), url, millis)) {
-			return program.awaitNumbers();
-		}
 	}
 
 }

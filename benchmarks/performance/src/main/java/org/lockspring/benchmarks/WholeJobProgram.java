@@ -1,126 +1,169 @@
 package org.lockspring.benchmarks;
 
+import java.lang.management.CompilationMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongConsumer;
 
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.jdbc.core.JdbcTemplate;
+import jdk.jfr.Configuration;
+import jdk.jfr.Recording;
 
 /**
- * An application whose threads run whole jobs without a pause.
+ * Runs the applications of all contestants in one JVM. They take short turns, so that a
+ * machine whose speed varies affects the samples of one round alike.
  */
 final class WholeJobProgram {
 
-	private static final int THREADS = 8;
+	private static final String CONDITIONS = "conditions of this run";
 
-	private static final int COUNTED_JOBS = 100;
+	private static final Duration DELAY = Duration.ofMillis(1);
 
-	// COMMIT counts as a statement, but BEGIN does not: the driver sends it together with
-	// the next statement. The query must not count itself
-	private static final String STATEMENTS = """
-			SELECT COALESCE(SUM(calls), 0) FROM pg_stat_statements
-			WHERE query NOT LIKE 'BEGIN%' AND query NOT LIKE '%pg_stat_statements%'""";
+	private static final Duration WARM_UP_TURN = Duration.ofMillis(100);
 
-	private final LongConsumer job;
+	private static final int COUNTED_JOBS = 50;
 
-	private final JdbcTemplate jdbc;
+	private final JobSettings settings;
 
-	private final LongAdder jobs = new LongAdder();
+	private final List<JobRunner> direct = new ArrayList<>();
 
-	private volatile boolean ended;
+	private final List<JobRunner> delayed = new ArrayList<>();
 
-	private WholeJobProgram(LongConsumer job, JdbcTemplate jdbc) {
-		this.job = job;
-		this.jdbc = jdbc;
+	private WholeJobProgram(JobSettings settings) {
+		this.settings = settings;
 	}
 
 	/**
-	 * Tells the jobs per second of each column, and the statements of one job.
-	 * @param args contestant, port of Redis, URL of an empty database, and time of each
-	 * measurement in ms
+	 * Tells one line for each sample, and an empty one at the end.
+	 * @param args the ports of Redis and PostgreSQL, and the {@link JobSettings}
 	 */
-	public static void main(String[] args) throws Exception {
-		JobContestants contestant = JobContestants.valueOf(args[0]);
-		long time = Long.parseLong(args[3]);
-		try (ConfigurableApplicationContext context = contestant.start(Integer.parseInt(args[1]), args[2])) {
-			JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-			jdbc.execute("CREATE EXTENSION pg_stat_statements");
-			jdbc.execute("CREATE TABLE account (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)");
-			jdbc.update("INSERT INTO account SELECT id, 0 FROM generate_series(0, ?) AS id", THREADS - 1);
-			WholeJobProgram program = new WholeJobProgram(contestant.job(context), jdbc);
-			// Before the compilers are done, more code is at a disadvantage
-			program.measure(THREADS, THREADS, 3 * time);
-			String told = program.measure(1, 1, time) + " " + program.measure(THREADS, THREADS, time) + " "
-					+ program.measure(THREADS, 1, time) + " " + program.countStatements();
-			program.verify();
-			Jvm.tell(told);
-			Jvm.awaitInput();
-		}
-	}
-
-	/** Return the jobs per second. */
-	private double measure(int threads, int rows, long time) throws Exception {
-		this.ended = false;
-		ExecutorService executor = Executors.newFixedThreadPool(threads);
+	public static void main(String[] args) {
 		try {
-			List<Future<?>> running = new ArrayList<>();
-			for (int i = 0; i < threads; i++) {
-				long row = i % rows;
-				running.add(executor.submit(() -> runJobs(row)));
+			new WholeJobProgram(JobSettings.of(List.of(args).subList(2, args.length))).run(Integer.parseInt(args[0]),
+					Integer.parseInt(args[1]));
+		}
+		catch (Exception | Error ex) {
+			ex.printStackTrace();
+			// The threads of the applications would keep the JVM alive
+			System.exit(1);
+		}
+		Jvm.tell("");
+		Jvm.awaitInput();
+	}
+
+	private void run(int redisPort, int postgresPort) throws Exception {
+		try (DelayProxy redis = new DelayProxy(redisPort, DELAY);
+				DelayProxy postgres = new DelayProxy(postgresPort, DELAY)) {
+			boolean smoke = this.settings.rounds() == 0;
+			for (JobContestants contestant : this.settings.contestants()) {
+				JobRunner runner = new JobRunner(contestant, redis.port(), postgres.port());
+				this.delayed.add(runner);
+				countRoundTrips(runner, postgres);
+				if (!smoke && !this.settings.scenarios().stream().allMatch(JobScenario::isDelayed)) {
+					this.direct.add(new JobRunner(contestant, redisPort, postgresPort));
+				}
 			}
-			Thread.sleep(time / 2);
-			long before = this.jobs.sum();
-			long start = System.nanoTime();
-			Thread.sleep(time);
-			double measured = (this.jobs.sum() - before) * 1e9 / (System.nanoTime() - start);
-			this.ended = true;
-			for (Future<?> thread : running) {
-				thread.get();
+			if (smoke) {
+				tryScenarios();
 			}
-			return measured;
-		}
-		finally {
-			this.ended = true;
-			executor.shutdown();
-		}
-	}
-
-	private void runJobs(long row) {
-		while (!this.ended) {
-			runJob(row);
+			else {
+				warmUpAndMeasure();
+				tell(CONDITIONS, "mean delay", "ms", postgres.meanDelay());
+			}
+			for (List<JobRunner> runners : List.of(this.direct, this.delayed)) {
+				runners.forEach(JobRunner::verify);
+				runners.forEach(JobRunner::close);
+			}
 		}
 	}
 
-	private void runJob(long row) {
-		this.job.accept(row);
-		this.jobs.increment();
-	}
-
-	private double countStatements() {
-		long before = number(STATEMENTS);
+	/** The minimum counts: the first job does more, and pools fill in the background. */
+	private static void countRoundTrips(JobRunner runner, DelayProxy postgres) {
+		long fewest = Long.MAX_VALUE;
 		for (int i = 0; i < COUNTED_JOBS; i++) {
-			runJob(0);
+			long before = postgres.roundTrips();
+			runner.runOne();
+			fewest = Math.min(fewest, postgres.roundTrips() - before);
 		}
-		return (number(STATEMENTS) - before) / (double) COUNTED_JOBS;
+		tell(runner.contestant().title(), WholeJob.DATABASE_TRIPS, "per job", (double) fewest);
 	}
 
-	/** Fail if an update was lost, or if a commit did not wait for the disk. */
-	private void verify() {
-		long written = number("SELECT SUM(balance) FROM account");
-		Contestant.require(written == this.jobs.sum(), this.jobs.sum() + " jobs have written " + written);
-		for (String setting : List.of("fsync", "synchronous_commit")) {
-			Contestant.require("on".equals(this.jdbc.queryForObject("SHOW " + setting, String.class)),
-					setting + " is off");
+	/** Only see that the contestants work, and lose no update. */
+	private void tryScenarios() throws Exception {
+		for (JobRunner runner : this.delayed) {
+			runner.measure(JobScenario.DELAYED_SHARED, WARM_UP_TURN);
+			if (runner.contestant().hasWaiters()) {
+				runner.measureBesideWaiters(WARM_UP_TURN);
+			}
 		}
 	}
 
-	private long number(String query) {
-		return this.jdbc.queryForObject(query, Long.class);
+	/**
+	 * Before the compilers are done, more code is at a disadvantage. Single threads leave
+	 * them a processor.
+	 */
+	private void warmUp() throws Exception {
+		long end = System.nanoTime() + this.settings.warmUp().toNanos();
+		List<JobScenario> turns = List.of(JobScenario.DIRECT_SEPARATE, JobScenario.DIRECT_SINGLE,
+				JobScenario.DIRECT_SHARED, JobScenario.DIRECT_SINGLE);
+		for (int i = 0; System.nanoTime() - end < 0; i++) {
+			for (JobRunner runner : this.direct.isEmpty() ? this.delayed : this.direct) {
+				runner.measure(turns.get(i % turns.size()), WARM_UP_TURN);
+			}
+		}
+	}
+
+	private void warmUpAndMeasure() throws Exception {
+		if (this.settings.recording().isEmpty()) {
+			warmUp();
+			runRounds();
+			return;
+		}
+		Configuration profile = Configuration.getConfiguration("profile");
+		// The first recording instruments classes, which discards compiled code
+		try (Recording first = new Recording(profile); Recording rounds = new Recording(profile)) {
+			first.start();
+			warmUp();
+			rounds.enable("jdk.ExecutionSample").withPeriod(Duration.ofMillis(2));
+			rounds.start();
+			runRounds();
+			rounds.dump(Path.of(this.settings.recording()));
+		}
+	}
+
+	private void runRounds() throws Exception {
+		CompilationMXBean compilers = ManagementFactory.getCompilationMXBean();
+		for (int round = 0; round < this.settings.rounds(); round++) {
+			long compiled = compilers.getTotalCompilationTime();
+			long start = System.nanoTime();
+			for (JobScenario scenario : this.settings.scenarios()) {
+				for (JobRunner runner : scenario.isDelayed() ? this.delayed : this.direct) {
+					measure(runner, scenario);
+				}
+			}
+			// More than a few percent means that the warm-up was too short
+			tell(CONDITIONS, "compilers busy", "% of the time",
+					(compilers.getTotalCompilationTime() - compiled) * 1e8 / (System.nanoTime() - start));
+			// Nobody always follows the same rival
+			Collections.reverse(this.direct);
+			Collections.reverse(this.delayed);
+		}
+	}
+
+	private void measure(JobRunner runner, JobScenario scenario) throws Exception {
+		String title = runner.contestant().title();
+		if (scenario != JobScenario.WAITERS) {
+			tell(title, scenario.title(), "1/s", runner.measure(scenario, this.settings.time()));
+		}
+		else if (runner.contestant().hasWaiters()) {
+			tell(title, scenario.title(), "x without them", runner.measureBesideWaiters(this.settings.time()));
+		}
+	}
+
+	private static void tell(String contestant, String metric, String unit, double sample) {
+		Jvm.tell(String.join("\t", contestant, metric, unit, String.valueOf(sample)));
 	}
 
 }

@@ -1,0 +1,53 @@
+package org.lockspring.benchmarks;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Properties;
+import java.util.regex.Pattern;
+
+/**
+ * The system properties that select what {@link WholeJob} measures, and for how long.
+ *
+ * @param contestants {@code benchmarks.contestants}, an expression for their names
+ * @param scenarios {@code benchmarks.job.scenarios}, found in their names
+ * @param rounds {@code benchmarks.job.rounds}; none in a smoke run
+ * @param time {@code benchmarks.job.seconds}, for one contestant, scenario and round
+ * @param warmUp {@code benchmarks.job.warm-up}, in seconds for all contestants together
+ * @param recording {@code benchmarks.job.jfr}, the file for a flight recording of the
+ * rounds; empty for none
+ */
+record JobSettings(List<JobContestants> contestants, List<JobScenario> scenarios, int rounds, Duration time,
+		Duration warmUp, String recording) {
+
+	private static final String PREFIX = "benchmarks.";
+
+	/** Return the properties of this JVM as arguments for {@link #of}. */
+	static List<String> arguments() {
+		return System.getProperties()
+			.stringPropertyNames()
+			.stream()
+			.filter((name) -> name.startsWith(PREFIX) && !System.getProperty(name).isEmpty())
+			.map((name) -> name.substring(PREFIX.length()) + "=" + System.getProperty(name))
+			.toList();
+	}
+
+	static JobSettings of(List<String> arguments) {
+		Properties properties = new Properties();
+		arguments.stream().map((pair) -> pair.split("=", 2)).forEach((pair) -> properties.put(pair[0], pair[1]));
+		String contestants = properties.getProperty("contestants", ".*");
+		Pattern scenarios = Pattern.compile(properties.getProperty("job.scenarios", ""));
+		boolean smoke = Boolean.parseBoolean(properties.getProperty("smoke"));
+		return new JobSettings(
+				Arrays.stream(JobContestants.values()).filter((each) -> each.name().matches(contestants)).toList(),
+				Arrays.stream(JobScenario.values()).filter((each) -> scenarios.matcher(each.name()).find()).toList(),
+				smoke ? 0 : Integer.parseInt(properties.getProperty("job.rounds", "6")),
+				seconds(properties.getProperty("job.seconds", "0.5")),
+				seconds(properties.getProperty("job.warm-up", "75")), properties.getProperty("job.jfr", ""));
+	}
+
+	private static Duration seconds(String text) {
+		return Duration.ofMillis(Math.round(Double.parseDouble(text) * 1000));
+	}
+
+}
