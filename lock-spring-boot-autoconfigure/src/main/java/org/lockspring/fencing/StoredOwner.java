@@ -3,7 +3,6 @@ package org.lockspring.fencing;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.HexFormat;
-import java.util.regex.Pattern;
 
 import org.springframework.util.function.ThrowingSupplier;
 
@@ -16,8 +15,7 @@ import org.springframework.util.function.ThrowingSupplier;
  */
 public final class StoredOwner {
 
-	// Some databases ignore trailing spaces
-	private static final Pattern PLAIN = Pattern.compile("([ -~]{0,254}[!-~])?");
+	private static final int MAX_LENGTH = 255;
 
 	private StoredOwner() {
 	}
@@ -30,7 +28,17 @@ public final class StoredOwner {
 	 * has no trailing space; otherwise its {@link #digest}
 	 */
 	public static String fit(String owner, int width) {
-		return (owner.length() <= width && PLAIN.matcher(owner).matches()) ? owner : digest(owner);
+		return (owner.length() <= Math.min(width, MAX_LENGTH) && isPlain(owner)) ? owner : digest(owner);
+	}
+
+	private static boolean isPlain(String owner) {
+		for (int i = 0; i < owner.length(); i++) {
+			if (owner.charAt(i) < ' ' || owner.charAt(i) > '~') {
+				return false;
+			}
+		}
+		// Some databases ignore trailing spaces
+		return !owner.endsWith(" ");
 	}
 
 	/**

@@ -12,7 +12,7 @@ import org.lockspring.sql.SqlTrait;
 import org.springframework.dao.CannotAcquireLockException;
 
 /** Makes {@linkplain FenceClaim claims} on the connections of one session. */
-record FenceTable(JdbcSession session, OwnerColumn owners, RecentRows recent) {
+record FenceTable(JdbcSession session, OwnerColumn owners) {
 
 	/** Return whether the table exists, without an effect on an open transaction. */
 	boolean exists() {
@@ -70,18 +70,11 @@ record FenceTable(JdbcSession session, OwnerColumn owners, RecentRows recent) {
 	 */
 	void claim(FenceClaim claim, boolean autoCommit) {
 		Map<String, ?> row = row(claim);
-		if (!(this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty() ? insertAndUpdate(row, autoCommit)
-				: upsert(claim.resource(), row))) {
+		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty() ? insertAndUpdate(row, autoCommit)
+				: this.session.update("{fence_upsert}", row) > 0;
+		if (!claimed) {
 			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
 		}
-	}
-
-	private boolean upsert(String resource, Map<String, ?> row) {
-		boolean known = this.recent.contains(resource);
-		this.recent.add(resource);
-		return (known && !this.session.dialect().text(SqlText.FENCE_TRY_UPDATE).isEmpty()
-				&& this.session.withoutTimeout().update("{fence_try_update}", row) > 0)
-				|| this.session.update("{fence_upsert}", row) > 0;
 	}
 
 	private boolean insertAndUpdate(Map<String, ?> row, boolean autoCommit) {

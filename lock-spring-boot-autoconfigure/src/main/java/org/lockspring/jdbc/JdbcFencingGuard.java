@@ -71,8 +71,6 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	private final OwnerColumn owners;
 
-	private final RecentRows recent;
-
 	private final OldRows oldRows;
 
 	private final AutoCommitDataSource autoCommit;
@@ -139,7 +137,6 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		this.claimTimeout = claimTimeout;
 		this.table = SingletonSupplier.of(() -> table(this.dataSource));
 		this.tables = tables;
-		this.recent = new RecentRows();
 		this.oldRows = OldRows.ofFence();
 		this.autoCommit = new AutoCommitDataSource(this.dataSource, claimTimeout, tables);
 		this.housekeeping = new Housekeeping(
@@ -156,7 +153,6 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 		this.autoCommit = local.autoCommit;
 		this.housekeeping = local.housekeeping;
 		this.tables = local.tables;
-		this.recent = local.recent;
 		this.oldRows = local.oldRows;
 		this.owners = local.owners;
 		this.senders = this;
@@ -450,7 +446,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	}
 
 	private FenceTable table(JdbcSession session) {
-		return new FenceTable(session, this.owners, this.recent);
+		return new FenceTable(session, this.owners);
 	}
 
 	private void use(FenceTable table, Runnable statements) {

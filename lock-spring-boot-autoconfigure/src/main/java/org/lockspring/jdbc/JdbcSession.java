@@ -177,11 +177,6 @@ final class JdbcSession implements TransactionSession {
 		return new JdbcSession(this.dataSource, this.database, seconds(timeout), true);
 	}
 
-	/** Return a session for statements that never wait, since a timer costs time. */
-	SqlSession withoutTimeout() {
-		return new JdbcSession(this.dataSource, this.database);
-	}
-
 	@Override
 	public List<SqlRow> withSavepoint(Supplier<List<SqlRow>> statements) {
 		return withConnection((connection) -> {

@@ -3,7 +3,6 @@ package org.lockspring.sql;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -35,9 +34,6 @@ public record FenceClaim(String resource, FencingToken token, String namespace, 
 
 	private static final String HASHED = "#sha256:";
 
-	// Neither control characters nor lone surrogates
-	private static final Pattern PLAIN_RESOURCE = Pattern.compile("(?!" + HASHED + ")[^\\p{Cc}\\p{Cs}]{0,256}");
-
 	/**
 	 * Return the key of the row. Two different names never become equal, because the
 	 * SHA-256 hash replaces one that is too long, or that a driver or a database could
@@ -45,9 +41,22 @@ public record FenceClaim(String resource, FencingToken token, String namespace, 
 	 * @return the key
 	 */
 	public String key() {
-		boolean fits = PLAIN_RESOURCE.matcher(this.resource).matches()
+		boolean fits = !this.resource.startsWith(HASHED) && isPlain(this.resource)
 				&& this.resource.getBytes(StandardCharsets.UTF_8).length <= MAX_RESOURCE_BYTES;
 		return fits ? this.resource : HASHED + StoredOwner.digest(this.resource);
+	}
+
+	/** Return whether a text has neither control characters nor lone surrogates. */
+	private static boolean isPlain(String text) {
+		int i = 0;
+		while (i < text.length()) {
+			int c = text.codePointAt(i);
+			if (Character.isISOControl(c) || (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
+				return false;
+			}
+			i += Character.charCount(c);
+		}
+		return true;
 	}
 
 	/**

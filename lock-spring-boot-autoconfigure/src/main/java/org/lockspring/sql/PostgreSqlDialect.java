@@ -39,11 +39,6 @@ final class PostgreSqlDialect extends SqlDialect {
 			WHERE name = (SELECT name FROM lock_entry WHERE name = :name FOR NO KEY UPDATE SKIP LOCKED) AND {may_scan}
 			RETURNING token""";
 
-	private static final String TRY_UPDATE = """
-			UPDATE lock_fence SET token = :token, owner = :owner, updated_at = {time}
-			WHERE resource = (SELECT resource FROM lock_fence WHERE resource = :resource FOR NO KEY UPDATE SKIP LOCKED)
-			AND {fence_accepts} AND {may_scan}""";
-
 	private static final String UPSERT = """
 			{fence_insert}
 			ON CONFLICT (resource) DO UPDATE
@@ -73,7 +68,6 @@ final class PostgreSqlDialect extends SqlDialect {
 			case ROW_TRY_LOCK -> TRY_LOCK;
 			case FENCE_EXISTS -> "SELECT 1 WHERE to_regclass('lock_fence') IS NOT NULL";
 			case FENCE_UPSERT -> UPSERT;
-			case FENCE_TRY_UPDATE -> TRY_UPDATE;
 			case RUN_INSERT -> super.text(text) + " ON CONFLICT (name, period) DO NOTHING";
 			default -> super.text(text);
 		};

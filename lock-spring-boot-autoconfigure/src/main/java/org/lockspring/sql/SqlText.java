@@ -98,12 +98,6 @@ public enum SqlText {
 	 */
 	FENCE_UPSERT(""),
 
-	/**
-	 * A cheaper {@link #FENCE_UPSERT} that never waits, and may change no row instead.
-	 * Optional.
-	 */
-	FENCE_TRY_UPDATE(""),
-
 	/** Returns the row of a resource as the transaction sees it. */
 	FENCE_SELECT("SELECT token, owner, namespace, updated_at FROM lock_fence WHERE resource = :resource"),
 

@@ -4,4 +4,4 @@ CREATE TABLE IF NOT EXISTS lock_fence (
 	owner VARCHAR(255) NOT NULL,
 	namespace VARCHAR(64) NOT NULL,
 	updated_at TIMESTAMP WITH TIME ZONE NOT NULL
-);
+) WITH (fillfactor = 50);
