@@ -212,9 +212,36 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * runs.
 	 * @param http Settings of the fencing tokens in HTTP requests.
 	 * @param jdbc Settings of the guard in the database.
+	 * @param mongodb Settings of the guard in MongoDB.
 	 */
 	public record Fencing(@DefaultValue("true") boolean claimOnAcquire, @DefaultValue("10s") Duration claimTimeout,
-			boolean heal, @DefaultValue Http http, @DefaultValue Guard jdbc) {
+			boolean heal, @DefaultValue Http http, @DefaultValue Guard jdbc, @DefaultValue MongoDb mongodb) {
+
+		/** Create the properties. */
+		@ConstructorBinding
+		public Fencing {
+		}
+
+		/**
+		 * Create the properties, without a guard in MongoDB.
+		 * @deprecated in favor of the canonical constructor
+		 */
+		@Deprecated(since = "0.1.0")
+		public Fencing(boolean claimOnAcquire, Duration claimTimeout, boolean heal, Http http, Guard jdbc) {
+			this(claimOnAcquire, claimTimeout, heal, http, jdbc, defaults(MongoDb.class));
+		}
+
+	}
+
+	/**
+	 * Settings of the guard in MongoDB.
+	 *
+	 * @param enabled Whether to fence the transactions of MongoTransactionManager. Every
+	 * CORRECTNESS lock then claims its token in MongoDB too.
+	 * @param retention Time for which the document of a lock is kept after its last use.
+	 * It must be longer than any holder can stall.
+	 */
+	public record MongoDb(boolean enabled, @DefaultValue("7d") Duration retention) {
 
 	}
 

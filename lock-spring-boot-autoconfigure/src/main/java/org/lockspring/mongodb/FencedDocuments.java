@@ -135,7 +135,8 @@ public final class FencedDocuments {
 	private boolean requireNoFence(Object id, Class<?> type, FencingToken token) {
 		Query byId = Query.query(Criteria.where("_id").is(id));
 		byId.fields().include(FENCE);
-		Document found = this.mongo.findOne(byId, Document.class, this.mongo.getCollectionName(type));
+		// The type decides how the id is stored, for example as a string or an ObjectId
+		Document found = this.mongo.query(type).as(Document.class).matching(byId).firstValue();
 		if (found == null) {
 			return false;
 		}
@@ -146,9 +147,7 @@ public final class FencedDocuments {
 			throw new IllegalStateException(
 					name + " was not claimed by this holder. Call claim(...) before you read it");
 		}
-		throw new StaleFencingTokenException(name, token, new FencingToken(newest, fence.get("owner", "")),
-				(newest > token.value()) ? "a later acquisition has claimed it, so this lease has ended"
-						: "two acquisitions have the same token, so the locks do not exclude each other");
+		throw FenceCollection.stale(name, token, fence);
 	}
 
 }
