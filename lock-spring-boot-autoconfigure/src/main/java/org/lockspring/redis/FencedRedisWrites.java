@@ -52,11 +52,11 @@ public final class FencedRedisWrites {
 	private static final RedisScript<Long> COMMAND = RedisScript
 		.of("return redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2)) and 1 or 0", Long.class);
 
-	private static final RedisScript<Long> DELETE = RedisScript.of("return redis.call('DEL', unpack(KEYS))",
-			Long.class);
+	private static final RedisScript<Long> DELETE = inBatches("'DEL'", "KEYS");
 
-	private static final RedisScript<Long> DELETE_HASH = RedisScript
-		.of("return redis.call('HDEL', KEYS[1], unpack(ARGV))", Long.class);
+	private static final RedisScript<Long> PUT_HASH = inBatches("'HSET', KEYS[1]", "ARGV");
+
+	private static final RedisScript<Long> DELETE_HASH = inBatches("'HDEL', KEYS[1]", "ARGV");
 
 	/** Reads the number again, since Lua would round one above 2^53. */
 	private static final RedisScript<String> INCREMENT = RedisScript
@@ -80,6 +80,21 @@ public final class FencedRedisWrites {
 		this.redis = redis;
 		this.resource = resource;
 		this.token = token;
+	}
+
+	/**
+	 * Return a script that repeats a command for the elements of a table, and adds up the
+	 * results. Lua unpacks fewer than 8,000 values at once. The batch size is even, so
+	 * that a field stays with its value. Redis refuses an empty table.
+	 */
+	private static RedisScript<Long> inBatches(String command, String table) {
+		return RedisScript.of("""
+				local sum = 0
+				for first = 1, math.max(#%2$s, 1), 1000 do
+				  sum = sum + redis.call(%1$s, unpack(%2$s, first, math.min(first + 999, #%2$s)))
+				end
+				return sum
+				""".formatted(command, table), Long.class);
 	}
 
 	/**
@@ -151,11 +166,8 @@ public final class FencedRedisWrites {
 	 * @param fields the values by the names of their fields, at least one
 	 */
 	public void putHash(String key, Map<String, String> fields) {
-		execute(COMMAND, List.of(key),
-				Stream
-					.concat(Stream.of("HSET"),
-							fields.entrySet().stream().flatMap((field) -> Stream.of(field.getKey(), field.getValue())))
-					.toArray());
+		execute(PUT_HASH, List.of(key),
+				fields.entrySet().stream().flatMap((field) -> Stream.of(field.getKey(), field.getValue())).toArray());
 	}
 
 	/**

@@ -76,9 +76,18 @@ final class RedisAssumptions {
 		return assumptions;
 	}
 
+	/**
+	 * Return a shell line that changes settings. Its comment names them, because a
+	 * restart undoes CONFIG SET, and managed services forbid it.
+	 */
+	static String remedy(String... settings) {
+		return "redis-cli CONFIG SET %s # and put '%s' into the configuration file; on a managed service, change its parameters instead"
+			.formatted(String.join("; redis-cli CONFIG SET ", settings), String.join("' and '", settings));
+	}
+
 	static Assumption noEviction(Answer info, LockMode mode) {
 		Assumption unknown = Assumption.unchecked("Redis does not evict lock entries")
-			.withEarlyEnd(mode, "redis-cli CONFIG SET maxmemory-policy noeviction");
+			.withEarlyEnd(mode, remedy("maxmemory-policy noeviction"));
 		String policy = info.get("maxmemory_policy");
 		String limit = info.get("maxmemory");
 		return (policy.isEmpty() || limit.isEmpty()) ? unknown.withEvidence(null, info.failure())
@@ -92,7 +101,7 @@ final class RedisAssumptions {
 	 */
 	private Assumption noRestart(Answer info, LockMode mode) {
 		return Assumption.unchecked("Redis does not restart without its data")
-			.withEarlyEnd(mode, "redis-cli CONFIG SET appendonly yes")
+			.withEarlyEnd(mode, remedy("appendonly yes"))
 			.withEvidence(null, persistence(info));
 	}
 
@@ -102,7 +111,7 @@ final class RedisAssumptions {
 				: persistence.endsWith("appendfsync is always") ? Boolean.TRUE : null;
 		return Assumption.unchecked("The fence counters survive a crash of Redis")
 			.withRisk("tokens rise only as long as the server's clock does not step back",
-					"redis-cli CONFIG SET appendonly yes; redis-cli CONFIG SET appendfsync always")
+					remedy("appendonly yes", "appendfsync always"))
 			.withEvidence(holds, persistence);
 	}
 
@@ -123,9 +132,11 @@ final class RedisAssumptions {
 	 * Replication is asynchronous, so a replica that keeps up can still lack an entry.
 	 */
 	private static Assumption noFailover(Answer info, LockMode mode) {
-		Assumption unknown = Assumption.unchecked("Redis does not fail over to a replica that lacks the newest entries")
-			.withEarlyEnd(mode, "redis-cli CONFIG SET min-replicas-to-write 1");
 		String replicas = info.get("slave\\d+");
+		// Without a replica, this setting would make Redis refuse every write
+		Assumption unknown = Assumption.unchecked("Redis does not fail over to a replica that lacks the newest entries")
+			.withEarlyEnd(mode, replicas.isEmpty() ? ""
+					: remedy("min-replicas-to-write 1", "min-replicas-max-lag " + MAX_LAG_SECONDS));
 		if (replicas.isEmpty()) {
 			return unknown.withEvidence(null, info.failure().isEmpty() ? "no replica is connected" : info.failure());
 		}

@@ -15,8 +15,8 @@ import org.springframework.core.NestedExceptionUtils;
  */
 enum RedisFailure {
 
-	NO_PERMISSION("NOPERM|can't run this command|can't access at least one",
-			"Allow the Redis user the commands SET, GET, DEL, PEXPIRE, PTTL, TIME, EVAL and EVALSHA on the keys of "
+	NO_PERMISSION("NOPERM|ACL failure in script|can't run this command|can't access at least one",
+			"Allow the Redis user the commands SET, GET, DEL, PEXPIRE, PTTL, TIME, SCAN, EVAL and EVALSHA on the keys of "
 					+ "lock.namespace, and PUBLISH, SUBSCRIBE and UNSUBSCRIBE on its channels"),
 
 	NO_LOGIN("NOAUTH|WRONGPASS", "Set spring.data.redis.username and spring.data.redis.password"),
@@ -29,6 +29,9 @@ enum RedisFailure {
 			"This server does not allow scripts, which locks require. Allow EVAL and EVALSHA"),
 
 	OTHER_NODES("OTHERNODES", "Configure the same servers in the same way in every application"),
+
+	/** The server has disabled the command, or a proxy does not support it. */
+	NO_SUBSCRIBE("(?i)(?:unknown|unsupported) command ['`]?SUBSCRIBE", null),
 
 	UNKNOWN_SCRIPT("^NOSCRIPT", null),
 

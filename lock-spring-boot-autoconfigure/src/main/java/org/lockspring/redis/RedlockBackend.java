@@ -370,9 +370,13 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 			.stream()
 			.map((entry) -> entry.getKey().address() + ": " + RedisFailure.describe(entry.getValue()))
 			.collect(Collectors.joining("; "));
+		String remedy = failures.values().stream().anyMatch(RedisFailure.NO_PERMISSION::isIn)
+				? ". Allow the Redis user the commands EVAL, EVALSHA, INFO, TIME, SCAN, GET, SET, DEL, PEXPIRE, PTTL, "
+						+ "HGET, HMGET, HSET and HINCRBY on the keys of lock.namespace"
+				: "";
 		return new LockUnavailableException(
-				"%s %s: %d of %d Redlock servers agreed and %d are needed. %s".formatted(subject, what,
-						result.agreed().size(), this.nodes.all().size(), quorum(), reasons),
+				"%s %s: %d of %d Redlock servers agreed and %d are needed. %s%s".formatted(subject, what,
+						result.agreed().size(), this.nodes.all().size(), quorum(), reasons, remedy),
 				failures.values().stream().findFirst().map(NestedExceptionUtils::getMostSpecificCause).orElse(null),
 				failures.values().stream().allMatch((failure) -> RedisFailure.remedy(failure) == null));
 	}
@@ -390,7 +394,7 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 					"At most %d servers lose their memory within one quarantine, or the servers' clocks differ by less than the quarantine of %s"
 						.formatted(this.settings.survivesForgetting(), this.settings.quarantine()))
 				.withRisk("tokens repeat, and a stalled holder overwrites newer data",
-						"redis-cli CONFIG SET appendonly yes"),
+						RedisAssumptions.remedy("appendonly yes")),
 					clocks);
 	}
 

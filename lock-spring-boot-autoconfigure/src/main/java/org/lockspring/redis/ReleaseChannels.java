@@ -17,6 +17,7 @@ import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.SubscriptionListener;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.listener.ChannelTopic;
 import org.springframework.data.redis.listener.RedisMessageListenerContainer;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
@@ -62,7 +63,8 @@ final class ReleaseChannels {
 		CustomizableThreadFactory threads = new CustomizableThreadFactory("lock-redis-signals-");
 		threads.setDaemon(true);
 		this.executor = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
-		this.container.setConnectionFactory(connectionFactory);
+		this.container.setConnectionFactory((connectionFactory instanceof JedisConnectionFactory)
+				? new JedisSubscriptions(connectionFactory) : connectionFactory);
 		this.container.setTaskExecutor(Runnable::run);
 		// Jedis blocks a thread for as long as a subscription lasts
 		this.container.setSubscriptionExecutor((task) -> threads.newThread(task).start());
@@ -153,7 +155,7 @@ final class ReleaseChannels {
 	}
 
 	private void checkRefused(Throwable failure) {
-		if (RedisFailure.NO_PERMISSION.isIn(failure)) {
+		if (RedisFailure.NO_PERMISSION.isIn(failure) || RedisFailure.NO_SUBSCRIBE.isIn(failure)) {
 			this.canSubscribe = false;
 			warnOnce("SUBSCRIBE", String.join(" ", this.channels.keySet()));
 		}
@@ -163,7 +165,7 @@ final class ReleaseChannels {
 		if (this.warned.compareAndSet(false, true)) {
 			logger.warn(("Redis at %s refused %s on channel '%s': callers that wait for a lock are not notified of its "
 					+ "release and ask Redis at intervals instead. Allow the Redis user PUBLISH, SUBSCRIBE and "
-					+ "UNSUBSCRIBE on the channels of lock.namespace")
+					+ "UNSUBSCRIBE on the channels of lock.namespace, and do not disable these commands")
 				.formatted(this.address, command, channel));
 		}
 	}

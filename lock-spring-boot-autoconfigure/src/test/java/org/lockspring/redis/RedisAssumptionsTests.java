@@ -56,7 +56,7 @@ class RedisAssumptionsTests {
 			Assumption broken = find(mode, "evict");
 			assertThat(broken.finding()).isEqualTo(Finding.VIOLATED);
 			assertThat(broken.evidence()).contains("volatile-lru", "104857600");
-			assertThat(broken.remedy()).isEqualTo("redis-cli CONFIG SET maxmemory-policy noeviction");
+			assertThat(broken.remedy()).startsWith("redis-cli CONFIG SET maxmemory-policy noeviction");
 			this.server.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
 			assertThat(find(mode, "evict").finding()).isEqualTo(Finding.HOLDS);
 		}

@@ -14,8 +14,9 @@ import redis.embedded.core.ExecutableProvider;
  *
  * @param path the executable
  * @param origin where it is from
+ * @param server its name in {@link UsesServer}
  */
-record RedisBinary(String path, String origin) {
+record RedisBinary(String path, String origin, String server) {
 
 	private static @Nullable RedisBinary found;
 
@@ -30,21 +31,21 @@ record RedisBinary(String path, String origin) {
 
 	private static RedisBinary find(String wanted) {
 		if (!wanted.isEmpty() && !wanted.equals("embedded")) {
-			return new RedisBinary(wanted, "process");
+			return new RedisBinary(wanted, "process", "redis");
 		}
 		Path onPath = wanted.isEmpty() ? ServerProcess.findOnPath("redis-server") : null;
-		return (onPath != null) ? new RedisBinary(onPath.toString(), "process") : embedded();
+		return (onPath != null) ? new RedisBinary(onPath.toString(), "process", "redis") : embedded("redis");
 	}
 
 	/**
 	 * Return the one of the embedded-redis jar, which is older than most.
 	 */
-	static RedisBinary embedded() {
+	static RedisBinary embedded(String server) {
 		try {
 			Path directory = ServerProcess.newDirectory("embedded-redis");
 			return new RedisBinary(
 					ExecutableProvider.newJarResourceProvider(directory.toFile()).get().getAbsolutePath(),
-					"process from embedded-redis");
+					"process from embedded-redis", server);
 		}
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);

@@ -54,8 +54,10 @@ public final class RedisServer implements AutoCloseable {
 			started = launch();
 		}
 		this.process = required(started);
-		TestServers.started(binary.equals(RedisBinary.get()) ? "redis" : "redis-old",
-				info("redis_version") + " (" + binary.origin() + ")");
+		// Valkey reports a fixed redis_version
+		String version = info("valkey_version");
+		TestServers.started(binary.server(),
+				(version.isEmpty() ? info("redis_version") : version) + " (" + binary.origin() + ")");
 	}
 
 	/**
@@ -84,7 +86,19 @@ public final class RedisServer implements AutoCloseable {
 	 * @return a server that answers
 	 */
 	public static RedisServer startOld() {
-		return new RedisServer(RedisBinary.embedded(), false, List.of(), null);
+		return new RedisServer(RedisBinary.embedded("redis-old"), false, List.of(), null);
+	}
+
+	/**
+	 * Start a dedicated server of another version or vendor.
+	 * @param server {@link InstalledServer#REDIS_CURRENT} or
+	 * {@link InstalledServer#VALKEY}
+	 * @param configuration as for {@link #start(String...)}
+	 * @return a server that responds
+	 */
+	public static RedisServer start(InstalledServer server, String... configuration) {
+		return new RedisServer(new RedisBinary(server.program().toString(), "process", server.label()), false,
+				List.of(configuration), null);
 	}
 
 	static RedisServer startSentinel(List<String> configuration) {
