@@ -1,6 +1,7 @@
 package org.lockspring.etcd;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -10,6 +11,8 @@ import java.util.concurrent.TimeUnit;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.cluster.Member;
 import io.etcd.jetcd.maintenance.StatusResponse;
+import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Assumption;
 import org.springframework.core.NestedExceptionUtils;
@@ -25,6 +28,9 @@ final class EtcdAssumptions {
 	 * 20590</a>).
 	 */
 	private static final Map<Integer, Integer> FIXED_LEASES = Map.of(4, 38, 5, 23, 6, 5);
+
+	/** In place of the version of a member that refuses to report it. */
+	private static final String DENIED = "Status is denied (some versions allow it only to root)";
 
 	private final Client client;
 
@@ -52,10 +58,22 @@ final class EtcdAssumptions {
 			String reason = String.valueOf(NestedExceptionUtils.getMostSpecificCause(ex).getMessage());
 			return List.of(answers.withEvidence(null, reason), leases.withEvidence(null, reason));
 		}
-		return List.of(answers.withEvidence(!versions.containsValue(""), versions.toString()),
-				leases.withEvidence(versions.values().stream().allMatch(String::isEmpty) ? null
-						: versions.values().stream().allMatch((version) -> version.isEmpty() || isReliable(version)),
+		Collection<String> responses = versions.values();
+		List<String> known = responses.stream()
+			.filter((response) -> !response.isEmpty() && !response.equals(DENIED))
+			.toList();
+		boolean denied = responses.contains(DENIED);
+		return List.of(answers.withEvidence(holds(responses.contains(""), denied), versions.toString()),
+				leases.withEvidence(
+						holds(!known.stream().allMatch(EtcdAssumptions::isReliable), denied || known.isEmpty()),
 						versions.toString()));
+	}
+
+	private static @Nullable Boolean holds(boolean violated, boolean incomplete) {
+		if (violated) {
+			return false;
+		}
+		return incomplete ? null : Boolean.TRUE;
 	}
 
 	/** Ask all members for their versions; empty if one does not answer. */
@@ -74,11 +92,17 @@ final class EtcdAssumptions {
 						.statusMember(address)
 						.thenApply(StatusResponse::getVersion)
 						.completeOnTimeout("", this.timeout.toNanos(), TimeUnit.NANOSECONDS)
-						.exceptionally((ex) -> ""));
+						.exceptionally((ex) -> isDenial(ex) ? DENIED : ""));
 		}
 		Map<String, String> versions = new TreeMap<>();
 		answers.forEach((address, answer) -> versions.put(address, answer.join()));
 		return versions;
+	}
+
+	/** An expired login is no sign of a member that is down either. */
+	private static boolean isDenial(Throwable failure) {
+		return EtcdRequests.isRefusal(failure)
+				|| Status.fromThrowable(failure).getCode() == Status.Code.UNAUTHENTICATED;
 	}
 
 	static boolean isReliable(String version) {

@@ -237,7 +237,7 @@ public final class EtcdLockBackend implements LockBackend, AutoCloseable, AopInf
 			assumptions.add(Assumption
 				.unchecked("The revision of etcd never falls: nobody restores it from a backup or creates it anew")
 				.withRisk("tokens repeat, and a stalled holder overwrites newer data",
-						"etcdutl snapshot restore --bump-revision 1000000000 --mark-compacted")
+						"etcdutl snapshot restore snapshot.db --bump-revision 1000000000 --mark-compacted")
 				.withEvidence(this.setback.isEmpty() ? null : Boolean.FALSE, this.setback));
 		}
 		assumptions.addAll(this.members.check(mode));

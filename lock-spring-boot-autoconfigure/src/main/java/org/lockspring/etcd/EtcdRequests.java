@@ -76,13 +76,18 @@ final class EtcdRequests {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(ex);
 		String reason = (cause instanceof TimeoutException) ? "no answer in time (lock.etcd.timeout)"
 				: String.valueOf(cause.getMessage());
-		boolean refused = REFUSED.matcher(reason).find();
+		boolean refused = isRefusal(ex);
 		return new LockUnavailableException("%s: the request to etcd at %s for key '%s' failed: %s. %s".formatted(
 				problem, this.endpoints, key, reason,
 				refused ? "Set lock.etcd.user and lock.etcd.password to a user with readwrite permission on the "
 						+ "prefix that is lock.namespace, or remove them if etcd has no users"
 						: "Check lock.etcd.* and the servers"),
 				ex, !refused);
+	}
+
+	/** Return whether etcd has refused the user, or the request of that user. */
+	static boolean isRefusal(Throwable failure) {
+		return REFUSED.matcher(String.valueOf(NestedExceptionUtils.getMostSpecificCause(failure).getMessage())).find();
 	}
 
 	/** Return a ttl as etcd grants it: in whole seconds, rounded up. */
