@@ -1,6 +1,7 @@
 package org.lockspring.zookeeper;
 
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -226,8 +227,14 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 	}
 
 	private Assumption shortSession() {
+		String remedy = this.reported.stream()
+			.min(Comparator.naturalOrder())
+			.map((ttl) -> ("Raise these ttls, or set lock.zookeeper.session-timeout=%dms. The servers grant no less than "
+					+ "minSessionTimeout in zoo.cfg, by default two ticks")
+				.formatted(ttl.toMillis()))
+			.orElse("");
 		return Assumption.unchecked("The session time-out is not longer than the ttl of any lock")
-			.withRisk("a crashed holder blocks others for longer than its ttl", "lock.zookeeper.session-timeout=5s")
+			.withRisk("a crashed holder blocks others for longer than its ttl", remedy)
 			.withEvidence(this.reported.isEmpty(),
 					this.reported.isEmpty() ? "" : "it is longer than the ttls " + this.reported);
 	}

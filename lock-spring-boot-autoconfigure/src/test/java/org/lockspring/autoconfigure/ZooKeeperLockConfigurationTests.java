@@ -1,6 +1,8 @@
 package org.lockspring.autoconfigure;
 
 import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -12,10 +14,12 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Assumption;
+import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.zookeeper.ZooKeeperLockBackend;
-
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -116,6 +120,25 @@ class ZooKeeperLockConfigurationTests {
 					.withMessageContaining("lock.zookeeper.password")
 					.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse()));
 		}
+	}
+
+	@Test
+	void remedyForALongSessionMakesTheAssumptionHold() {
+		ApplicationContextRunner app = this.contextRunner
+			.withPropertyValues("lock.zookeeper.connect-string=" + server.getConnectString(), "lock.ttl=4s");
+		app.run((context) -> {
+			Assumption broken = session(context);
+			assertThat(broken.finding()).isEqualTo(Finding.VIOLATED);
+			Matcher property = Pattern.compile("lock\\S+=\\w+").matcher(broken.remedy());
+			assertThat(property.find()).isTrue();
+			app.withPropertyValues(property.group())
+				.run((corrected) -> assertThat(session(corrected).finding()).isEqualTo(Finding.HOLDS));
+		});
+	}
+
+	private static Assumption session(BeanFactory context) {
+		assertThatItLocks(context.getBean(LockTemplate.class));
+		return context.getBean(ZooKeeperLockBackend.class).assumptions(LockMode.EFFICIENCY).get(1);
 	}
 
 	@Test
