@@ -350,9 +350,26 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * @param user User of the scheme 'digest'. If it is set, only this user has access to
 	 * the locks.
 	 * @param password Password of the user.
+	 * @param ssl Settings of TLS.
 	 */
 	public record ZooKeeper(@DefaultValue("") String connectString, @DefaultValue("15s") Duration sessionTimeout,
-			@DefaultValue("2s") Duration timeout, @Nullable String user, @Nullable String password) {
+			@DefaultValue("2s") Duration timeout, @Nullable String user, @Nullable String password,
+			@DefaultValue Ssl ssl) {
+
+		/** Create the properties. */
+		@ConstructorBinding
+		public ZooKeeper {
+		}
+
+		/**
+		 * Create the properties, without TLS.
+		 * @deprecated in favor of the canonical constructor
+		 */
+		@Deprecated(since = "0.1.0")
+		public ZooKeeper(String connectString, Duration sessionTimeout, Duration timeout, @Nullable String user,
+				@Nullable String password) {
+			this(connectString, sessionTimeout, timeout, user, password, new Ssl(null));
+		}
 
 	}
 

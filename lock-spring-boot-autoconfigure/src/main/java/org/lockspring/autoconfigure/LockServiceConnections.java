@@ -119,6 +119,11 @@ final class LockServiceConnections {
 				return getContainer().getHost() + ":" + getContainer().getMappedPort(ZOOKEEPER_PORT);
 			}
 
+			@Override
+			public @Nullable SslBundle getSslBundle() {
+				return super.getSslBundle();
+			}
+
 		}
 
 	}
@@ -131,8 +136,29 @@ final class LockServiceConnections {
 
 		@Override
 		protected ZooKeeperConnectionDetails getDockerComposeConnectionDetails(DockerComposeConnectionSource source) {
-			RunningService service = source.getRunningService();
-			return () -> service.host() + ":" + service.ports().get(ZOOKEEPER_PORT);
+			return new ZooKeeperDockerComposeDetails(source.getRunningService());
+		}
+
+		private static final class ZooKeeperDockerComposeDetails extends DockerComposeConnectionDetails
+				implements ZooKeeperConnectionDetails {
+
+			private final RunningService service;
+
+			ZooKeeperDockerComposeDetails(RunningService service) {
+				super(service);
+				this.service = service;
+			}
+
+			@Override
+			public String getConnectString() {
+				return this.service.host() + ":" + this.service.ports().get(ZOOKEEPER_PORT);
+			}
+
+			@Override
+			public @Nullable SslBundle getSslBundle() {
+				return getSslBundle(this.service);
+			}
+
 		}
 
 	}

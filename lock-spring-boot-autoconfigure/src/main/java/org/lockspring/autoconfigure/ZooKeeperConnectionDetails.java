@@ -2,6 +2,7 @@ package org.lockspring.autoconfigure;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
+import org.springframework.boot.ssl.SslBundle;
 
 /**
  * Details for connections of the backend 'zookeeper'. A bean of this type replaces the
@@ -31,6 +32,14 @@ public interface ZooKeeperConnectionDetails extends ConnectionDetails {
 	 * @return the password, or {@code null} for no authentication
 	 */
 	default @Nullable String getPassword() {
+		return null;
+	}
+
+	/**
+	 * Return the SSL bundle.
+	 * @return the bundle, or {@code null} to leave TLS to ZooKeeper's system properties
+	 */
+	default @Nullable SslBundle getSslBundle() {
 		return null;
 	}
 

@@ -13,6 +13,7 @@ import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.zookeeper.ZooKeeperLockBackend;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -21,6 +22,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -38,16 +41,24 @@ class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnProperty("lock.zookeeper.connect-string")
 	@ConditionalOnMissingBean(ZooKeeperConnectionDetails.class)
-	PropertiesZooKeeperConnectionDetails distributedLockZooKeeperConnectionDetails(LockProperties properties) {
+	PropertiesZooKeeperConnectionDetails distributedLockZooKeeperConnectionDetails(LockProperties properties,
+			ObjectProvider<SslBundles> bundles) {
 		LockProperties.ZooKeeper zooKeeper = properties.zookeeper();
 		return new PropertiesZooKeeperConnectionDetails(zooKeeper.connectString(), zooKeeper.user(),
-				zooKeeper.password());
+				zooKeeper.password(), zooKeeper.ssl().resolve(bundles));
+	}
+
+	@Bean
+	@ConditionalOnBean(ZooKeeperConnectionDetails.class)
+	ZooKeeperTls distributedLockZooKeeperTls() {
+		return new ZooKeeperTls();
 	}
 
 	@Bean(initMethod = "start")
 	@ConditionalOnBean(ZooKeeperConnectionDetails.class)
 	@ConditionalOnMissingBean
-	CuratorFramework distributedLockCuratorFramework(ZooKeeperConnectionDetails details, LockProperties properties) {
+	CuratorFramework distributedLockCuratorFramework(ZooKeeperConnectionDetails details, LockProperties properties,
+			ZooKeeperTls tls) {
 		CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
 			.connectString(details.getConnectString())
 			.sessionTimeoutMs(Math.toIntExact(properties.zookeeper().sessionTimeout().toMillis()))
@@ -57,6 +68,11 @@ class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 			byte[] login = (details.getUser() + ":" + details.getPassword()).getBytes(StandardCharsets.UTF_8);
 			builder.authorization(List.of(new AuthInfo("digest", login)))
 				.aclProvider(new SameAcl(ZooDefs.Ids.CREATOR_ALL_ACL));
+		}
+		SslBundle bundle = details.getSslBundle();
+		if (bundle != null) {
+			// Tracking would replace the addresses with the servers' plaintext ports
+			builder.zkClientConfig(tls.clientConfig(bundle)).ensembleTracker(false);
 		}
 		return builder.build();
 	}
@@ -71,7 +87,8 @@ class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 
 	/** Its components implement the methods of the interface. */
 	record PropertiesZooKeeperConnectionDetails(String getConnectString, @Nullable String getUser,
-			@Nullable String getPassword) implements ZooKeeperConnectionDetails, AopInfrastructureBean {
+			@Nullable String getPassword,
+			@Nullable SslBundle getSslBundle) implements ZooKeeperConnectionDetails, AopInfrastructureBean {
 
 	}
 
