@@ -113,7 +113,8 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@Conditional(OnGuardedDataSource.class)
 	@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 	@ConditionalOnMissingBean(value = FencingGuard.class,
-			ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class })
+			ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class },
+			ignoredType = "org.lockspring.mongodb.MongoFencingGuard")
 	@ConditionalOnExpression("!(" + LockBackendType.IN_TRANSACTIONS + ")")
 	@EnableConfigurationProperties(Jdbc.SchemaProperties.class)
 	@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
@@ -204,7 +205,8 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 	@ConditionalOnBean(JdbcFencingGuard.class)
 	@ConditionalOnMissingBean(value = FencingGuard.class, name = "distributedLockJdbcFencingGuard",
-			ignored = { JdbcFencingGuard.class, RedisFencingGuard.class, R2dbcFencingGuard.class })
+			ignored = { JdbcFencingGuard.class, RedisFencingGuard.class, R2dbcFencingGuard.class },
+			ignoredType = "org.lockspring.mongodb.MongoFencingGuard")
 	@EnableConfigurationProperties(Jdbc.SchemaProperties.class)
 	static class SeveralDatabases implements AopInfrastructureBean {
 

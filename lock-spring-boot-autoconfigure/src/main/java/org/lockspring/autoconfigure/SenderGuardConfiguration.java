@@ -32,7 +32,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Conditional(OnGuardedDataSource.class)
 @ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 @Import(JdbcTablesConfiguration.class)
-@ConditionalOnMissingBean(value = FencingGuard.class, ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class })
+@ConditionalOnMissingBean(value = FencingGuard.class, ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class },
+		ignoredType = "org.lockspring.mongodb.MongoFencingGuard")
 @EnableConfigurationProperties(LockFencingAutoConfiguration.Jdbc.SchemaProperties.class)
 class SenderGuardConfiguration implements AopInfrastructureBean {
 

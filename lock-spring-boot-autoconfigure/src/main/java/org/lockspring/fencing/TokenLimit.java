@@ -43,7 +43,8 @@ public final class TokenLimit {
 
 	private static String recovery(long token) {
 		return "Stop the sender of that token, and remove it from the guarded resource. In Redis, delete the "
-				+ "resource's key that ends with ':claim'. In MongoDB, remove the document's field 'fence'. "
+				+ "resource's key that ends with ':claim'. In MongoDB, remove the document's field 'fence', "
+				+ "or the token's document in the collection lock_fence. "
 				+ "In a database, run: DELETE FROM lock_fence WHERE token = " + token;
 	}
 

@@ -2,7 +2,9 @@ package org.lockspring.jdbc;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -22,7 +24,6 @@ import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Locks that are rows of the table {@code lock_entry}. The first statement of the
@@ -50,7 +51,9 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 
 	private final DeclaredTransactions transactions;
 
-	private final SingletonSupplier<LockRows> rows;
+	private final LockTables tables;
+
+	private final AtomicReference<@Nullable LockRows> rows = new AtomicReference<>();
 
 	private final RoutedDatabases<Database> databases;
 
@@ -88,7 +91,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		this.dataSource = dataSource;
 		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
 				"lock.correctness.backend is 'transaction', so the method's own transaction holds its lock");
-		this.rows = SingletonSupplier.of(() -> new LockRows(dataSource, tables));
+		this.tables = tables;
 		this.databases = new RoutedDatabases<>(dataSource, connections,
 				(target, own) -> new Database(new KnownRows(target, own, tables), new RowQueues()));
 		this.autoCommit = new AutoCommitDataSource(dataSource, Duration.ofSeconds(5), tables);
@@ -132,9 +135,19 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		this.housekeeping.begin();
 		Database database = (!this.databases.isRouting() || this.databases.hasRoute()) ? this.databases.current()
 				: this.unrouted;
-		RowAcquisition acquisition = new RowAcquisition(locks, this.dataSource, this.rows::obtain, database.rows(),
+		RowAcquisition acquisition = new RowAcquisition(locks, this.dataSource, this::rows, database.rows(),
 				database.queues());
 		return acquisition.run(() -> this.transactions.run(call, acquisition::lock, section));
+	}
+
+	/**
+	 * Takes no monitor: its owner could wait for a connection that another caller has.
+	 */
+	private LockRows rows() {
+		if (this.rows.get() == null) {
+			this.rows.compareAndSet(null, new LockRows(this.dataSource, this.tables));
+		}
+		return Objects.requireNonNull(this.rows.get());
 	}
 
 	Housekeeping housekeeping() {
@@ -158,7 +171,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public void requireTable() {
-		this.rows.obtain().require();
+		rows().require();
 	}
 
 	/**

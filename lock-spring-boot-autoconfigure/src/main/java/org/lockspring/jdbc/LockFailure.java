@@ -78,7 +78,7 @@ final class LockFailure {
 			remedy = "Check that the database of spring.datasource.url exists, and that its user may connect";
 		}
 		else if (state(error).equals(OUT_OF_RANGE) || (database != null && error instanceof SQLException sql
-&& database.dialect().classify(state(sql), sql.getErrorCode()) == SqlError.OUT_OF_RANGE)) {
+				&& database.dialect().classify(state(sql), sql.getErrorCode()) == SqlError.OUT_OF_RANGE)) {
 			remedy = ("The lock's token has reached the maximum. To restart it from the database's clock, run: "
 					+ "UPDATE %s SET token = 1 WHERE token = %d")
 				.formatted(table, Long.MAX_VALUE);

@@ -139,8 +139,8 @@ final class LockTable {
 		long increment = own ? 0 : Math.max(1, found.get(0).number(3) + 1 - before.token);
 		row.put("token", before.token);
 		row.put("increment", increment);
-		return (session.update(limitWait(session, TAKE), row) > 0) ? Optional.of(new Answer(true, before.token + increment, 0, ""))
-				: Optional.empty();
+		return (session.update(limitWait(session, TAKE), row) > 0)
+				? Optional.of(new Answer(true, before.token + increment, 0, "")) : Optional.empty();
 	}
 
 	List<StoredLock> findAll(String prefix, int limit) {

@@ -18,6 +18,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.NotLockedException.Kind;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -231,7 +232,10 @@ final class RowAcquisition {
 	}
 
 	private static Kind kind(DataAccessException ex) {
-		return !LockFailure.isConcurrent(ex) ? Kind.FAILED : LockFailure.isConflict(ex) ? Kind.CONFLICT : Kind.BUSY;
+		if (ex instanceof RowBlockedException || ex instanceof QueryTimeoutException) {
+			return Kind.BUSY;
+		}
+		return LockFailure.isConflict(ex) ? Kind.CONFLICT : Kind.FAILED;
 	}
 
 	private NotLockedException notLocked(LockRows table, DataAccessException ex, boolean first) {

@@ -350,7 +350,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 				logger
 					.warn(("Transaction '%s' runs under lock %s, but no fencing guard watches its data: a holder that "
 							+ "has stalled can still write there. Set lock.fencing.jdbc.data-source to its data source, "
-							+ "or declare a JdbcFencingGuard for it")
+							+ "or declare a JdbcFencingGuard for it. For MongoDB, set lock.fencing.mongodb.enabled=true")
 						.formatted(name, LockRequest.describe(lease.key())));
 			}
 		}

@@ -11,19 +11,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.backend.LockBackend;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.transaction.DeferredRelease;
 import org.lockspring.transaction.TransactionFence;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -50,6 +52,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.mockito.BDDMockito.given;
+import static org.mockito.Mockito.mock;
 
 @UsesServer({ "h2", "postgresql" })
 @ExtendWith(OutputCaptureExtension.class)
@@ -98,9 +102,13 @@ class LockFencingAutoConfigurationTests {
 		assertThat(result).isEqualTo("ran");
 	}
 
+	/** Check the tables as at startup, for an application with one locked method. */
 	private static void checkTable(ApplicationContext context) {
-		context.getBean(LockStartCheck.Requirement.class)
-			.check(LockMode.CORRECTNESS, context.getBean(LockBackend.class), List.of("Job#run"));
+		LockDefinitionValidator definitions = mock();
+		given(definitions.methods(LockMode.CORRECTNESS)).willReturn(List.of("Job#run"));
+		DefaultListableBeanFactory beans = new DefaultListableBeanFactory(context);
+		beans.registerSingleton("definitions", definitions);
+		new RequiredTables(beans, context.getBean(LockTables.class)).afterSingletonsInstantiated();
 	}
 
 	@Test

@@ -54,13 +54,15 @@ class TableNamesTests {
 		JdbcTemplate jdbc = new JdbcTemplate(database);
 		String schema = "locks_" + backend;
 		jdbc.execute("CREATE SCHEMA " + schema);
-		application(database, backend).withPropertyValues(ALL, "lock.tables.schema=" + schema, "lock.tables.prefix=Bank_")
+		application(database, backend)
+			.withPropertyValues(ALL, "lock.tables.schema=" + schema, "lock.tables.prefix=Bank_")
 			.run((context) -> {
 				// A key that names a table is data
 				context.getBean(Methods.class).once("lock_entry", Methods.NOTHING);
 				assertThat(jdbc.queryForList("SELECT outcome FROM " + schema + ".Bank_run", String.class))
 					.containsExactly("COMMITTED");
-				assertThat(jdbc.queryForList("SELECT name FROM " + schema + ".Bank_entry", String.class)).singleElement()
+				assertThat(jdbc.queryForList("SELECT name FROM " + schema + ".Bank_entry", String.class))
+					.singleElement()
 					.asString()
 					.endsWith("{lock_entry}");
 				if (backend.equals("jdbc")) {
@@ -70,8 +72,8 @@ class TableNamesTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "prefix=", "prefix=a b", "prefix=1a", "prefix=x;DROP TABLE y;--", "prefix=a.b", "prefix=$1",
-			"schema=my-schema", "schema=\"x\"", "schema=\u00e4",
+	@ValueSource(strings = { "prefix=", "prefix=a b", "prefix=1a", "prefix=x;DROP TABLE y;--", "prefix=a.b",
+			"prefix=$1", "schema=my-schema", "schema=\"x\"", "schema=\u00e4",
 			"prefix=p2345678901234567890123456789012345678901234567890123456789" })
 	void nameThatIsNoIdentifierStopsTheStart(String property, @TempDir Path folder) {
 		application(h2(folder), "jdbc").withPropertyValues("lock.tables." + property)
