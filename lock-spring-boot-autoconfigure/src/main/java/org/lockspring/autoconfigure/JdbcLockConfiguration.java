@@ -69,7 +69,7 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	LockStartCheck.Requirement distributedLockTableCheck(RequiredTables tables) {
-		return (mode, backend, methods) -> tables.afterSingletonsInstantiated();
+		return (mode, backend, methods) -> tables.check();
 	}
 
 	/** Properties of the script that creates the table. */

@@ -138,12 +138,12 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		LockStartCheck.Requirement distributedLockFenceTableCheck(RequiredTables tables) {
-			return (mode, backend, methods) -> tables.afterSingletonsInstantiated();
+			return (mode, backend, methods) -> tables.check();
 		}
 
 		@Bean
 		SmartInitializingSingleton distributedLockSenderTableCheck(RequiredTables tables) {
-			return tables::afterSingletonsInstantiated;
+			return tables::check;
 		}
 
 		@Bean

@@ -43,16 +43,20 @@ final class RequiredTables implements SmartInitializingSingleton, AopInfrastruct
 		this.tables = tables;
 	}
 
-	/** Check the tables, unless that has been done. */
 	@Override
 	public void afterSingletonsInstantiated() {
+		check();
+	}
+
+	/** Check the tables, unless that has been done. */
+	void check() {
 		LockDefinitionValidator definitions = this.beanFactory.getBeanProvider(LockDefinitionValidator.class)
 			.getIfAvailable();
 		if (this.checked || definitions == null) {
 			return;
 		}
 		this.checked = true;
-		List<Unusable> unusable = needs(definitions).flatMap(RequiredTables::check).toList();
+		List<Unusable> unusable = needs(definitions).flatMap(RequiredTables::tryToUse).toList();
 		if (!unusable.isEmpty()) {
 			throw failure(unusable);
 		}
@@ -96,7 +100,7 @@ final class RequiredTables implements SmartInitializingSingleton, AopInfrastruct
 			.map(type::cast);
 	}
 
-	private static Stream<Unusable> check(Need need) {
+	private static Stream<Unusable> tryToUse(Need need) {
 		try {
 			need.check().run();
 		}

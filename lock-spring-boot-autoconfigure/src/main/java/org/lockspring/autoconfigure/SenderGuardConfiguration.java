@@ -58,7 +58,7 @@ class SenderGuardConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	SmartInitializingSingleton distributedLockSenderOnlyTableCheck(RequiredTables tables) {
-		return tables::afterSingletonsInstantiated;
+		return tables::check;
 	}
 
 }

@@ -20,6 +20,14 @@ public interface CallerContext {
 	List<Scope> protect();
 
 	/**
+	 * Return an idle connection to its pool, because the calling thread is about to wait.
+	 * @return {@code false} if the state has a connection that it must keep
+	 */
+	default boolean returnConnection() {
+		return true;
+	}
+
+	/**
 	 * The protection during one transaction.
 	 */
 	interface Scope {

@@ -122,6 +122,11 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		}
 	}
 
+	/** Return idle connections to the pool, and tell whether the thread has none left. */
+	boolean returnConnections() {
+		return this.contexts.obtain().stream().allMatch(CallerContext::returnConnection);
+	}
+
 	private void rollBackConnection() {
 		try {
 			OpenTransaction.connection(this.dataSource).rollback();

@@ -33,7 +33,7 @@ import org.springframework.dao.DataAccessException;
  * The transaction has the attributes that the locked method declares, and the method
  * joins it. Without a declaration, it is an ordinary transaction.
  * <p>
- * Callers without an open transaction queue in the process, so that only one of them
+ * Callers without a connection queue in the process, so that only one of them
  * waits in the database for each lock. An interrupt ends the wait, in the database within
  * 1.5 s.
  * <p>
@@ -136,7 +136,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		Database database = (!this.databases.isRouting() || this.databases.hasRoute()) ? this.databases.current()
 				: this.unrouted;
 		RowAcquisition acquisition = new RowAcquisition(locks, this.dataSource, this::rows, database.rows(),
-				database.queues());
+				database.queues(), this.transactions::returnConnections);
 		return acquisition.run(() -> this.transactions.run(call, acquisition::lock, section));
 	}
 

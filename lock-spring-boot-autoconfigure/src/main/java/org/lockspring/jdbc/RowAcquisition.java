@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -43,7 +44,12 @@ final class RowAcquisition {
 	/** A caller with an open transaction may hold what those in the queue wait for. */
 	private final boolean queuing = !TransactionSynchronizationManager.isActualTransactionActive();
 
+	private final BooleanSupplier returnConnections;
+
 	private final long start = System.nanoTime();
+
+	/** Whether the caller keeps a connection anyway, and waits in the database. */
+	private boolean connected;
 
 	private int conflicts;
 
@@ -54,7 +60,8 @@ final class RowAcquisition {
 	private boolean waited;
 
 	RowAcquisition(SortedMap<String, LockRequest> locks, DataSource dataSource, Supplier<LockRows> rows,
-			KnownRows known, RowQueues queues) {
+			KnownRows known, RowQueues queues, BooleanSupplier returnConnections) {
+		this.returnConnections = returnConnections;
 		this.locks = locks;
 		this.dataSource = dataSource;
 		this.rows = rows;
@@ -101,7 +108,9 @@ final class RowAcquisition {
 			return;
 		}
 		try {
-			this.ticket.enter(name, left);
+			// The caller that has the place may be waiting for this one's connection
+			this.connected = !this.returnConnections.getAsBoolean();
+			this.ticket.enter(name, this.connected ? Duration.ZERO : left);
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
@@ -211,7 +220,7 @@ final class RowAcquisition {
 	 */
 	private LockRows.Locked await(LockRows table, boolean joined) {
 		while (true) {
-			Duration wait = (!this.queuing || this.ticket.hasPlace()) ? left(this.name) : Duration.ZERO;
+			Duration wait = (!this.queuing || this.connected || this.ticket.hasPlace()) ? left(this.name) : Duration.ZERO;
 			boolean busy = this.waited || this.ticket.follows(this.name);
 			this.waited = !wait.isZero();
 			try {

@@ -45,6 +45,11 @@ public final class OpenInViewContext implements CallerContext, AopInfrastructure
 		return scopes;
 	}
 
+	@Override
+	public boolean returnConnection() {
+		return PersistenceContextRefresh.returnConnections();
+	}
+
 	private static boolean isBetweenTransactions(EntityManagerHolder holder) {
 		// Whoever binds a subclass expects to find it again
 		return holder.getClass() == EntityManagerHolder.class && !holder.isSynchronizedWithTransaction();

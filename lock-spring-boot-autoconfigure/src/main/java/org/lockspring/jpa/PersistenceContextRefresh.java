@@ -86,7 +86,15 @@ public final class PersistenceContextRefresh
 
 	@Override
 	public void acquiring(LockRequest request) {
-		sessions().forEach(PersistenceContextRefresh::returnConnection);
+		returnConnections();
+	}
+
+	/** Return idle connections to the pool, and tell whether the thread has none left. */
+	static boolean returnConnections() {
+		List<EventSource> sessions = sessions();
+		sessions.forEach(PersistenceContextRefresh::returnConnection);
+		return sessions.stream()
+			.noneMatch((session) -> session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected());
 	}
 
 	/**

@@ -4,7 +4,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.UsesServer;
-
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @Tag("slow")
@@ -19,6 +18,7 @@ class MySqlWorkOnceTests extends WorkOnceContract {
 	@Test
 	@Override
 	@Tag("slow")
+	@SuppressWarnings("JUnitMethodInvoked") // only enables the inherited method
 	void workOfAProcessThatIsKilledBeforeTheCommitIsDoneByTheNextCaller() throws Exception {
 		super.workOfAProcessThatIsKilledBeforeTheCommitIsDoneByTheNextCaller();
 	}

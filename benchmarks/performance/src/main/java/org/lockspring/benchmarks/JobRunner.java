@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -119,7 +120,7 @@ final class JobRunner implements AutoCloseable {
 
 	/** Fail if an update was lost, or if a commit did not wait for the disk. */
 	void verify() {
-		long written = this.jdbc.queryForObject("SELECT SUM(balance) FROM account", Long.class);
+		long written = Objects.requireNonNull(this.jdbc.queryForObject("SELECT SUM(balance) FROM account", Long.class));
 		Contestant.require(written == this.jobs.sum(),
 				this.contestant + ": " + this.jobs.sum() + " jobs have written " + written);
 		for (String setting : List.of("fsync", "synchronous_commit")) {
