@@ -416,6 +416,19 @@
 							<goal>test-jar</goal>
 						</goals>
 					</execution>
+					<execution>
+						<!-- For the authors of dialects: see docs/databases.md -->
+						<id>sql-contract</id>
+						<goals>
+							<goal>test-jar</goal>
+						</goals>
+						<configuration>
+							<classifier>sql-contract</classifier>
+							<includes>
+								<include>org/lockspring/sql/contract/**</include>
+							</includes>
+						</configuration>
+					</execution>
 				</executions>
 			</plugin>
 		</plugins>
