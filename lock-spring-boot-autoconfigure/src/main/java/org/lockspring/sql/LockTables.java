@@ -93,14 +93,15 @@ public final class LockTables implements AopInfrastructureBean {
 	private SqlDialect dialect(String product, String version) {
 		// MySQL's drivers report MariaDB only in the version
 		Stream<SqlDialect> builtIn = Stream.of(new PostgreSqlDialect(), new MariaDbDialect(version), new MySqlDialect(),
-				new H2Dialect());
+				new H2Dialect(), new OracleDialect(), new SqlServerDialect());
 		return Stream.concat(this.dialects.stream(), builtIn)
 			.filter((dialect) -> dialect.supports(product))
 			.findFirst()
 			.orElseThrow(() -> new InvalidLockDefinitionException("The database '" + product + "'",
-					"the library has dialects only for PostgreSQL, MySQL, MariaDB and H2",
+					"the library has dialects only for PostgreSQL, MySQL, MariaDB, H2, Oracle and SQL Server",
 					"If no lock protects data in it, set lock.fencing.jdbc.enabled=false, and keep the locks in "
-							+ "another backend. Otherwise, declare a SqlDialect bean, as docs/databases.md describes"));
+							+ "another backend. Otherwise, declare a SqlDialect bean, such as SqlDialect.standard(\""
+							+ product + "\"), and test it as docs/databases.md describes"));
 	}
 
 }

@@ -313,7 +313,7 @@ class LockFencingAutoConfigurationTests {
 	@Test
 	void databaseWithoutAScriptDoesNotStopTheStart() {
 		this.contextRunner
-			.withPropertyValues("lock.fencing.jdbc.initialize-schema=always", "lock.fencing.jdbc.platform=oracle")
+			.withPropertyValues("lock.fencing.jdbc.initialize-schema=always", "lock.fencing.jdbc.platform=informix")
 			.run((context) -> assertThat(context).hasNotFailed());
 	}
 

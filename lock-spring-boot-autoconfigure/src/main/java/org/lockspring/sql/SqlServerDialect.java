@@ -1,0 +1,93 @@
+package org.lockspring.sql;
+
+import java.util.List;
+
+/**
+ * Microsoft SQL Server 2016 and later. It has never run on a server. No statement uses
+ * {@code SET LOCK_TIMEOUT}, which would stay on the session.
+ */
+final class SqlServerDialect extends SqlDialect {
+
+	/** The state with which the driver reports its query timeout. */
+	private static final String CANCELLED = "HY008";
+
+	/** No key contains a control character. */
+	private static final char LAST_SPACE = 0x1F;
+
+	@Override
+	public boolean supports(String product) {
+		return product.equalsIgnoreCase("Microsoft SQL Server");
+	}
+
+	@Override
+	public String script(String table) {
+		return script(table, "sqlserver");
+	}
+
+	@Override
+	public String text(SqlText text) {
+		return switch (text) {
+			case NOW -> "DATEDIFF_BIG(MICROSECOND, '1970-01-01', {time})";
+			case CLOCK -> "SELECT {now}";
+			case TIME -> "SYSUTCDATETIME()";
+			case TIME_AGO -> "DATEADD(SECOND, -{seconds}, {time})";
+			case LIMIT -> "OFFSET 0 ROWS FETCH NEXT {rows} ROWS ONLY";
+			// HOLDLOCK would also lock the gap in which a row is missing
+			case ROW_SELECT -> "SELECT token, {now} FROM lock_entry WITH (UPDLOCK, ROWLOCK) WHERE name = :name";
+			case FENCE_SELECT_NEWEST -> text(SqlText.FENCE_SELECT).replace("WHERE", "WITH (UPDLOCK, ROWLOCK) WHERE");
+			default -> super.text(text);
+		};
+	}
+
+	/** Every collation ignores trailing spaces. */
+	@Override
+	public Object parameter(Object value) {
+		return (value instanceof SqlKey key && key.name().endsWith(" "))
+				? key.name().substring(0, key.name().length() - 1) + LAST_SPACE : super.parameter(value);
+	}
+
+	@Override
+	public boolean has(SqlTrait trait) {
+		return trait == SqlTrait.UNTESTED;
+	}
+
+	@Override
+	public SqlError classify(String state, int code) {
+		return switch (code) {
+			case 1222 -> SqlError.BLOCKED;
+			// A deadlock; the row has changed since the snapshot
+			case 1205, 3960 -> SqlError.CONFLICT;
+			// In a constraint; in an index
+			case 2627, 2601 -> SqlError.DUPLICATE_KEY;
+			case 208 -> SqlError.MISSING_TABLE;
+			// On the table; on a column
+			case 229, 230 -> SqlError.DENIED;
+			default -> state.equals(CANCELLED) ? SqlError.BLOCKED : SqlError.OTHER;
+		};
+	}
+
+	/** With XACT_ABORT, a timeout rolls the transaction back too. */
+	@Override
+	public boolean hasRolledBack(SqlSession session, SqlError error, int code) {
+		return error == SqlError.CONFLICT || session.query("SELECT @@TRANCOUNT").get(0).number(0) == 0;
+	}
+
+	/** A hint cannot wait briefly. The library repeats the statement instead. */
+	@Override
+	public String limitWait(String sql, boolean brief) {
+		return super.limitWait(sql, brief).replaceFirst("lock_entry", "lock_entry WITH (ROWLOCK, NOWAIT)");
+	}
+
+	@Override
+	public List<SqlRow> lock(TransactionSession session, SqlText statement, RowLock row) {
+		if (statement == SqlText.ROW_UPDATE) {
+			return super.lock(session, statement, row);
+		}
+		if (!row.waitTime().isZero()) {
+			return session.withTimeout(row.waitTime()).query(text(statement), row.parameters());
+		}
+		return session.query((statement == SqlText.ROW_SELECT) ? text(statement).replace("ROWLOCK", "ROWLOCK, NOWAIT")
+				: limitWait(text(statement), false), row.parameters());
+	}
+
+}

@@ -1,0 +1,8 @@
+IF OBJECT_ID('lock_fence', 'U') IS NULL
+CREATE TABLE lock_fence (
+	resource NVARCHAR(256) COLLATE Latin1_General_100_BIN2 NOT NULL PRIMARY KEY,
+	token BIGINT NOT NULL,
+	owner VARCHAR(255) COLLATE Latin1_General_100_BIN2 NOT NULL,
+	namespace NVARCHAR(64) COLLATE Latin1_General_100_BIN2 NOT NULL,
+	updated_at DATETIME2(6) NOT NULL
+);

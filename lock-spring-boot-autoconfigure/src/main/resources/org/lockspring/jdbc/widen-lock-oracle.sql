@@ -1,0 +1,1 @@
+ALTER TABLE lock_entry MODIFY (owner VARCHAR2(255 BYTE));
