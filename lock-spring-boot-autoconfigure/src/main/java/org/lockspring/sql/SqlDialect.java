@@ -24,7 +24,8 @@ public abstract class SqlDialect implements AopInfrastructureBean {
 	}
 
 	/**
-	 * Return a dialect that uses standard SQL only.
+	 * Return a dialect that uses standard SQL only. It relies on the driver's query
+	 * timeout to end a wait, and on the default collation to tell keys apart.
 	 * @param product the product name that the driver reports
 	 * @return a dialect for that product
 	 */
@@ -142,7 +143,8 @@ public abstract class SqlDialect implements AopInfrastructureBean {
 	/**
 	 * Run a statement of the backend 'transaction' that may wait for a row. If the wait
 	 * time elapses, it must fail as {@link SqlError#BLOCKED} or with a query timeout. By
-	 * default, the driver cancels it, after one second at the earliest.
+	 * default, the driver cancels it, after one second at the earliest, and an UPDATE
+	 * locks the row before {@link SqlText#ROW_SELECT} reads it.
 	 * @param session the transaction
 	 * @param statement one of the texts whose names begin with {@code ROW_}, but not
 	 * {@link SqlText#ROW_TRY_LOCK}
@@ -151,6 +153,12 @@ public abstract class SqlDialect implements AopInfrastructureBean {
 	 */
 	public List<SqlRow> lock(TransactionSession session, SqlText statement, RowLock row) {
 		SqlSession limited = (statement == SqlText.ROW_UPDATE) ? session : session.withTimeout(row.waitTime());
+		// The standard does not require FOR UPDATE to lock a row, and in HSQLDB it does
+		// not
+		if (statement == SqlText.ROW_SELECT
+				&& limited.update("UPDATE lock_entry SET token = token WHERE name = :name", row.parameters()) == 0) {
+			return List.of();
+		}
 		return limited.query(text(statement), row.parameters());
 	}
 

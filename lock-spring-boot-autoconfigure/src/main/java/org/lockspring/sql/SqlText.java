@@ -14,8 +14,10 @@ package org.lockspring.sql;
 public enum SqlText {
 
 	/** The clock in microseconds since 1970, which no time zone may change. */
-	NOW("CAST(CAST((CURRENT_TIMESTAMP(6) - TIMESTAMP '1970-01-01 00:00:00+00:00') SECOND(12, 6) "
-			+ "AS DECIMAL(18, 6)) * 1000000 AS BIGINT)"),
+	NOW("""
+			(((CAST(EXTRACT(DAY FROM %1$s) AS BIGINT) * 24 + EXTRACT(HOUR FROM %1$s)) * 60
+				+ EXTRACT(MINUTE FROM %1$s)) * 60000000 + CAST(EXTRACT(SECOND FROM %1$s) * 1000000 AS BIGINT))"""
+		.formatted("(CURRENT_TIMESTAMP(6) - TIMESTAMP '1970-01-01 00:00:00+00:00') DAY(9) TO SECOND(6)")),
 
 	/** A query for {@link #NOW}. */
 	CLOCK("SELECT {now} FROM (VALUES (0)) AS one (zero)"),
@@ -61,7 +63,10 @@ public enum SqlText {
 	 */
 	ROW_TRY_LOCK(""),
 
-	/** Locks a row, and returns its token and {@link #NOW}. */
+	/**
+	 * Returns the token of a row and {@link #NOW}. Either this statement or
+	 * {@link SqlDialect#lock} must lock the row until the transaction ends.
+	 */
 	ROW_SELECT("SELECT token, {now} FROM lock_entry WHERE name = :name FOR UPDATE"),
 
 	/** Inserts a row that nobody has held yet. May fail with a duplicate key. */

@@ -1,0 +1,6 @@
+CREATE TABLE lock_entry (
+	name VARCHAR(256) NOT NULL PRIMARY KEY,
+	owner VARCHAR(255) NOT NULL,
+	token BIGINT NOT NULL,
+	expires_at BIGINT NOT NULL
+);
