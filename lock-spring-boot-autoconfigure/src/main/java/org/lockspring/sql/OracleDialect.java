@@ -64,6 +64,8 @@ final class OracleDialect extends SqlDialect {
 			// A deadlock; the row has changed since the snapshot
 			case 60, 8177 -> SqlError.CONFLICT;
 			case 1 -> SqlError.DUPLICATE_KEY;
+			// The check of the token: NUMBER(19) has more room than a long
+			case 2290 -> SqlError.OUT_OF_RANGE;
 			// Also for a table on which the user has no privilege at all
 			case 942 -> SqlError.MISSING_TABLE;
 			// The second one since 23ai

@@ -59,6 +59,7 @@ final class SqlServerDialect extends SqlDialect {
 			case 1205, 3960 -> SqlError.CONFLICT;
 			// In a constraint; in an index
 			case 2627, 2601 -> SqlError.DUPLICATE_KEY;
+			case 8115 -> SqlError.OUT_OF_RANGE;
 			case 208 -> SqlError.MISSING_TABLE;
 			// On the table; on a column
 			case 229, 230 -> SqlError.DENIED;
