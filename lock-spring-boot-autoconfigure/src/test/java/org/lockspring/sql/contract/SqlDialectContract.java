@@ -121,7 +121,7 @@ public abstract class SqlDialectContract {
 		// Less than the smallest difference between time zones
 		assertThat(runs.now()).isCloseTo(Instant.now(), within(10, ChronoUnit.MINUTES));
 		assertThat(Stream.generate(runs::now).limit(20)).as("fractions of a second")
-			.anyMatch((time) -> time.getNano() != 0);
+			.anyMatch((time) -> time.isAfter(time.truncatedTo(ChronoUnit.SECONDS)));
 	}
 
 	@Test
