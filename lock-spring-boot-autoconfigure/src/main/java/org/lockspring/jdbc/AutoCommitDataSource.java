@@ -3,11 +3,13 @@ package org.lockspring.jdbc;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -21,6 +23,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
+import org.lockspring.sql.SqlDatabase;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.RecoverableDataAccessException;
@@ -44,6 +47,9 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 	private final Duration timeout;
 
 	private final LockTables tables;
+
+	/** Whether the driver of each database supports a network timeout. */
+	private final Map<SqlDatabase, Boolean> networkTimeouts = new ConcurrentHashMap<>();
 
 	/**
 	 * Create an instance. Does not connect.
@@ -87,14 +93,15 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 		try (Connection connection = forWriting(obtainTargetDataSource()::getConnection)) {
 			JdbcSession session = new JdbcSession(this, JdbcSession.database(connection, this.tables), this.timeout);
 			boolean autoCommit = connection.getAutoCommit();
-			int networkTimeout = connection.getNetworkTimeout();
+			Integer networkTimeout = hasNetworkTimeout(session.database(), connection) ? connection.getNetworkTimeout()
+					: null;
 			// Unbound, a template would keep it until the caller's transaction ends
 			TransactionSynchronizationManager.bindResource(this, new ConnectionHolder(connection));
 			try {
 				// For an unreachable server. The timeout of a statement ends earlier,
 				// because it keeps the connection alive
 				long limit = Math.min(this.timeout.plusSeconds(1).toMillis(), Integer.MAX_VALUE);
-				if (networkTimeout == 0 || networkTimeout > limit) {
+				if (networkTimeout != null && (networkTimeout == 0 || networkTimeout > limit)) {
 					connection.setNetworkTimeout(Runnable::run, (int) limit);
 				}
 				if (!autoCommit) {
@@ -158,9 +165,29 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 		}
 	}
 
-	private static void restore(Connection connection, boolean autoCommit, int networkTimeout) {
+	private boolean hasNetworkTimeout(SqlDatabase database, Connection connection) throws SQLException {
+		Boolean supported = this.networkTimeouts.get(database);
+		if (supported == null) {
+			// HikariCP would take the refusal for a broken connection, and close it
+			Connection driver = connection.isWrapperFor(Connection.class) ? connection.unwrap(Connection.class)
+					: connection;
+			try {
+				driver.setNetworkTimeout(Runnable::run, driver.getNetworkTimeout());
+				supported = true;
+			}
+			catch (SQLFeatureNotSupportedException ex) {
+				supported = false;
+			}
+			this.networkTimeouts.put(database, supported);
+		}
+		return supported;
+	}
+
+	private static void restore(Connection connection, boolean autoCommit, @Nullable Integer networkTimeout) {
 		try {
-			connection.setNetworkTimeout(Runnable::run, networkTimeout);
+			if (networkTimeout != null) {
+				connection.setNetworkTimeout(Runnable::run, networkTimeout);
+			}
 			if (!autoCommit) {
 				connection.setAutoCommit(false);
 			}
