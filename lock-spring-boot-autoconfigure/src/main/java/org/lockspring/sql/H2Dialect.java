@@ -30,6 +30,21 @@ final class H2Dialect extends SqlDialect {
 				WHEN NOT MATCHED THEN INSERT (name, owner, token, expires_at) VALUES (asked.name, :empty, asked.token, 0)
 			)""";
 
+	// The name of the table may have a schema
+	private static final String CLAIM = """
+			MERGE INTO lock_fence
+			USING (VALUES (CAST(:resource AS VARCHAR), CASE WHEN LENGTH(CAST(:text AS VARCHAR)) > (
+					SELECT MIN(CHARACTER_MAXIMUM_LENGTH) FROM INFORMATION_SCHEMA.COLUMNS
+					WHERE UPPER(COLUMN_NAME) = 'OWNER' AND (UPPER(TABLE_SCHEMA || '.' || TABLE_NAME) = UPPER('lock_fence')
+						OR (TABLE_SCHEMA = CURRENT_SCHEMA AND UPPER(TABLE_NAME) = UPPER('lock_fence'))))
+				THEN CAST(:owner AS VARCHAR) ELSE CAST(:text AS VARCHAR) END)) AS asked (name, holder)
+			ON lock_fence.resource = asked.name
+			WHEN NOT MATCHED THEN INSERT (resource, token, owner, namespace, updated_at)
+				VALUES (asked.name, :token, asked.holder, :namespace, {time})
+			WHEN MATCHED AND {fence_accepts}
+				AND NOT EXISTS (SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token)
+			THEN UPDATE SET token = :token, owner = asked.holder, updated_at = {time}""";
+
 	@Override
 	public boolean supports(String product) {
 		return product.equalsIgnoreCase("H2");
@@ -48,6 +63,7 @@ final class H2Dialect extends SqlDialect {
 			case TIME_AGO -> "CURRENT_TIMESTAMP(6) - INTERVAL '{seconds}' SECOND";
 			case ENTRY_ACQUIRE -> ACQUIRE;
 			case ROW_LOCK -> LOCK;
+			case FENCE_CLAIM -> CLAIM;
 			default -> super.text(text);
 		};
 	}

@@ -52,6 +52,9 @@ final class MariaDbDialect extends InnoDbDialect {
 
 	@Override
 	public String text(SqlText text) {
+		if (text == SqlText.FENCE_LOCK) {
+			return "SET STATEMENT max_statement_time={millis}e-3 FOR {fence_insert}";
+		}
 		return (text == SqlText.ENTRY_ACQUIRE && !WITHOUT_RETURNING.matcher(this.version).matches()) ? ACQUIRE
 				: super.text(text);
 	}

@@ -21,6 +21,18 @@ final class MySqlDialect extends InnoDbDialect {
 	}
 
 	@Override
+	public String text(SqlText text) {
+		return switch (text) {
+			case FENCE_LOCK -> "{fence_insert}";
+			// Only a query can limit its own wait, and it would lock the gap of a new key
+			case WAIT_LIMIT -> "SELECT @@innodb_lock_wait_timeout, CEILING({millis} / 1000) FROM DUAL "
+					+ "WHERE @@innodb_lock_wait_timeout > CEILING({millis} / 1000)";
+			case SET_WAIT_LIMIT -> "SET innodb_lock_wait_timeout = {value}";
+			default -> super.text(text);
+		};
+	}
+
+	@Override
 	public SqlError classify(String state, int code) {
 		// MAX_EXECUTION_TIME; NOWAIT
 		return (code == 3024 || code == 3572) ? SqlError.BLOCKED : super.classify(state, code);

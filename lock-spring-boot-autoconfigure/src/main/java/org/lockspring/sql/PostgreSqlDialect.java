@@ -45,6 +45,22 @@ final class PostgreSqlDialect extends SqlDialect {
 			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
 			WHERE {fence_accepts}""";
 
+	// At SERIALIZABLE, the scan for an inner commit would conflict with all other claims
+	private static final String CLAIM = """
+			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
+			VALUES (:resource, :token, CASE WHEN LENGTH(:text) > (SELECT NULLIF(atttypmod, -1) - 4 FROM pg_attribute
+				WHERE attrelid = 'lock_fence'::regclass AND attname = 'owner') THEN :owner ELSE :text END,
+				:namespace, {time})
+			ON CONFLICT (resource) DO UPDATE
+			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
+			WHERE {fence_accepts} AND (NOT ({may_scan})
+				OR NOT EXISTS (SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token))""";
+
+	// Unlike SELECT FOR UPDATE, this also waits for an uncommitted insert
+	private static final String LOCK_FENCE = """
+			{fence_insert} ON CONFLICT (resource) DO UPDATE SET token = lock_fence.token
+			RETURNING token, owner, namespace, updated_at""";
+
 	@Override
 	public boolean supports(String product) {
 		return product.toLowerCase(Locale.ROOT).contains("postgresql");
@@ -69,6 +85,13 @@ final class PostgreSqlDialect extends SqlDialect {
 			case FENCE_EXISTS -> "SELECT 1 WHERE to_regclass('lock_fence') IS NOT NULL";
 			case FENCE_UPSERT -> UPSERT;
 			case RUN_INSERT -> super.text(text) + " ON CONFLICT (name, period) DO NOTHING";
+			case FENCE_CLAIM -> CLAIM;
+			case FENCE_LOCK -> LOCK_FENCE;
+			case HAS_SNAPSHOT ->
+				"SELECT 1 WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable')";
+			case WAIT_LIMIT -> "SELECT 0, NULL, set_config('lock_timeout', '{millis}', TRUE) "
+					+ "WHERE current_setting('lock_timeout') = '0'";
+			case SET_WAIT_LIMIT -> "SELECT set_config('lock_timeout', '{value}', TRUE)";
 			default -> super.text(text);
 		};
 	}

@@ -119,7 +119,44 @@ public enum SqlText {
 
 	/** Returns the run that has refused {@link #RUN_INSERT}. */
 	RUN_SELECT("SELECT name, period, period_end, outcome, instance, started_at, millis FROM lock_run "
-			+ "WHERE name = :name AND period = :period");
+			+ "WHERE name = :name AND period = :period"),
+
+	/**
+	 * For R2DBC, which refuses a dialect without it: {@link #FENCE_UPSERT}, unless the
+	 * row {@code :inner} has a greater token. {@code :owner} fits the narrowest column,
+	 * and {@code :text} is better if it fits. With {@link SqlTrait#LOCKS_GAPS}, it is
+	 * only {@link #FENCE_UPDATE}, and follows {@link #FENCE_LOCK}.
+	 */
+	FENCE_CLAIM(""),
+
+	/**
+	 * For R2DBC: inserts the row of a resource, or locks it. May return it as
+	 * {@link #FENCE_SELECT} does, and may stop waiting after <code>{millis}</code>.
+	 * Necessary with {@link SqlTrait#LOCKS_GAPS} or {@link #HAS_SNAPSHOT}.
+	 */
+	FENCE_LOCK(""),
+
+	/**
+	 * For R2DBC: returns a row if the transaction cannot lock a row that has changed
+	 * since its snapshot. Optional.
+	 */
+	HAS_SNAPSHOT(""),
+
+	/**
+	 * For R2DBC: returns a row if statements would commit one by one after the database
+	 * has rolled back the transaction. Optional.
+	 */
+	FALLS_BACK_TO_AUTO_COMMIT(""),
+
+	/**
+	 * For R2DBC: returns a row if the wait for a row must be limited to
+	 * <code>{millis}</code>. It has two values for {@link #SET_WAIT_LIMIT}: the present
+	 * one, and the new one, or NULL if this query has set it. Optional.
+	 */
+	WAIT_LIMIT(""),
+
+	/** For R2DBC: sets the {@link #WAIT_LIMIT} to <code>{value}</code>. */
+	SET_WAIT_LIMIT("");
 
 	private final String standard;
 
