@@ -8,6 +8,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
@@ -15,6 +16,7 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.r2dbc.R2dbcLeaseParticipant;
+import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -25,13 +27,16 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.util.ClassUtils;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -45,7 +50,7 @@ import org.springframework.util.ClassUtils;
 		beforeName = "org.springframework.boot.r2dbc.autoconfigure.R2dbcTransactionManagerAutoConfiguration",
 		before = LockAutoConfiguration.class)
 @ConditionalOnClass({ ConnectionFactory.class, R2dbcTransactionManager.class })
-@EnableConfigurationProperties(LockProperties.class)
+@EnableConfigurationProperties({ LockProperties.class, LockR2dbcAutoConfiguration.GuardProperties.class })
 public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LockR2dbcAutoConfiguration.class);
@@ -61,7 +66,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+	@ConditionalOnBooleanProperty(name = { "lock.enabled", "lock.fencing.r2dbc.enabled" }, matchIfMissing = true)
 	SmartInitializingSingleton distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
 			ObjectProvider<LockDefinitionValidator> definitions) {
 		return () -> definitions.ifAvailable((locked) -> {
@@ -72,8 +77,37 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 				.toList();
 			if (!methods.isEmpty()) {
 				warnIfNotFenced(beanFactory, methods);
+				beanFactory.getBeanProvider(R2dbcFencingGuard.class)
+					.stream()
+					.filter(R2dbcFencingGuard::supportsProbe)
+					.forEach((guard) -> reportIfUnusable(guard, methods));
 			}
 		});
+	}
+
+	/** Ask in the background, because the database may not answer. */
+	private static void reportIfUnusable(R2dbcFencingGuard guard, List<String> methods) {
+		guard.verify()
+			.subscribeOn(Schedulers.boundedElastic())
+			.publishOn(Schedulers.boundedElastic())
+			.subscribe(null, (ex) -> {
+				if (ex instanceof LockUnavailableException unavailable && unavailable.isRetryable()) {
+					logger.debug("The R2DBC database does not respond", ex);
+				}
+				else {
+					logger.error("Every call of %s will fail. %s".formatted(methods, ex.getMessage()));
+				}
+			});
+	}
+
+	/**
+	 * Settings of the guard for R2DBC.
+	 *
+	 * @param enabled Whether to fence the transactions of the ConnectionFactory. Turn it
+	 * off if no lock protects data in that database.
+	 */
+	@ConfigurationProperties("lock.fencing.r2dbc")
+	record GuardProperties(@DefaultValue("true") boolean enabled) implements AopInfrastructureBean {
 	}
 
 	private static void warnIfNotFenced(ListableBeanFactory beanFactory, List<String> methods) {
@@ -90,17 +124,17 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnSingleCandidate(ConnectionFactory.class)
-	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
-	@Import(TransactionManagerReplacement.class)
+	@ConditionalOnBooleanProperty(name = { "lock.enabled", "lock.fencing.r2dbc.enabled" }, matchIfMissing = true)
+	@Import({ TransactionManagerReplacement.class, LockTablesConfiguration.class })
 	static class Guarded implements AopInfrastructureBean {
 
 		@Bean
 		@ConditionalOnMissingBean
-		R2dbcFencingGuard distributedLockR2dbcFencingGuard(ConnectionFactory connectionFactory,
+		R2dbcFencingGuard distributedLockR2dbcFencingGuard(ConnectionFactory connectionFactory, LockTables tables,
 				LockProperties properties, LockBackends backends) {
 			LockBackend origin = backends.correctness();
-			return new R2dbcFencingGuard(connectionFactory, (origin != null) ? origin.name() : "none",
-					properties.fencing().claimTimeout());
+			return new R2dbcFencingGuard(connectionFactory, tables, (origin != null) ? origin.name() : "none",
+					properties.fencing().claimTimeout(), properties.fencing().jdbc().retention());
 		}
 
 		// The second name is that of Spring Boot's transaction manager

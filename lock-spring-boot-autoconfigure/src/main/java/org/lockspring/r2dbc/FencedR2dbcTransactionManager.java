@@ -8,12 +8,15 @@ import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.core.InfrastructureProxy;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
@@ -70,6 +73,11 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		fenced.setEnforceReadOnly(replaced.isEnforceReadOnly());
 		fenced.setTransactionExecutionListeners(replaced.getTransactionExecutionListeners());
 		return fenced;
+	}
+
+	@Override
+	protected ConnectionFactory obtainConnectionFactory() {
+		return new Watching(super.obtainConnectionFactory(), this.guard);
 	}
 
 	@Override
@@ -166,6 +174,27 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 			.filter((each) -> each.guard().equals(this.guard) && each.isCurrent())
 			.findFirst()
 			.map(FencedTransaction::claims);
+	}
+
+	/** Spring binds the connections of this factory to its target. */
+	private record Watching(ConnectionFactory target,
+			R2dbcFencingGuard guard) implements ConnectionFactory, InfrastructureProxy {
+
+		@Override
+		public Mono<Connection> create() {
+			return Mono.from(this.target.create()).map(this.guard::watch);
+		}
+
+		@Override
+		public ConnectionFactoryMetadata getMetadata() {
+			return this.target.getMetadata();
+		}
+
+		@Override
+		public Object getWrappedObject() {
+			return (this.target instanceof InfrastructureProxy proxy) ? proxy.getWrappedObject() : this.target;
+		}
+
 	}
 
 }

@@ -111,20 +111,22 @@ final class FencedTransaction {
 
 	/** Release the connection and then the locks. */
 	Mono<Void> cleanUp(Mono<Void> cleanup) {
-		return Flux.concatDelayError(cleanup, this.end.release()).then().doFinally((signal) -> {
-			// Only now has Spring resumed the outer transaction
-			all(this.chain).remove(this);
-			this.removed.complete(null);
-		});
+		return Flux.concatDelayError(this.connection.restoreAutoCommit(), cleanup, this.end.release())
+			.then()
+			.doFinally((signal) -> {
+				// Only now has Spring resumed the outer transaction
+				all(this.chain).remove(this);
+				this.removed.complete(null);
+			});
 	}
 
 	/** End a transaction that Spring will never end. */
 	Mono<Void> abandon() {
 		return Mono.defer(() -> !isOpen() ? Mono.empty()
-				: cleanUp(Flux
+				: Flux
 					.concatDelayError(complete(), rollback(), this.claims.rolledBack(),
-							Flux.defer(this.connection.get()::close))
-					.then()));
+							cleanUp(Mono.defer(() -> Mono.from(this.connection.get().close()))))
+					.then());
 	}
 
 	private record Stack(List<FencedTransaction> transactions) {

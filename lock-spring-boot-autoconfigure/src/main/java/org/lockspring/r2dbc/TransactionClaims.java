@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.R2dbcException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.sql.SqlError;
+import org.lockspring.sql.SqlText;
+import org.lockspring.sql.SqlTrait;
+import org.springframework.transaction.UnexpectedRollbackException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -61,6 +66,9 @@ final class TransactionClaims {
 	/** The leases under which an inner transaction has committed. */
 	private final Set<LockLease> committedInside = ConcurrentHashMap.newKeySet();
 
+	/** The error of a claim at which the database may have rolled back everything. */
+	private volatile @Nullable R2dbcException rolledBackBy;
+
 	TransactionClaims(R2dbcFencingGuard guard, TransactionConnection connection, boolean readOnly,
 			@Nullable TransactionClaims outer) {
 		this.guard = guard;
@@ -72,8 +80,30 @@ final class TransactionClaims {
 	/** Claim the tokens of the leases under which the transaction begins. */
 	Mono<Void> begin(List<LockLease> held) {
 		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this::add);
-		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty() : this.connection
-			.run(() -> inOrder(this.leases.keySet(), (lease) -> reported(lease, claim(lease, false))));
+		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty()
+				: this.connection.run(() -> this.connection.stayInTransaction(session())
+					.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, claimFirst(lease)))));
+	}
+
+	private Mono<Void> claimFirst(LockLease lease) {
+		// Elsewhere, the wait has ended at a limit of the application
+		return claim(lease, Occasion.FIRST).onErrorMap(R2dbcException.class,
+				(ex) -> (session().has(SqlTrait.LOCKS_GAPS) && session().classify(ex) == SqlError.BLOCKED)
+						? this.guard.translate(lease.name(), ex) : ex);
+	}
+
+	/** Throws if the database is not supported, so only a claim may ask. */
+	private R2dbcSession session() {
+		return this.guard.session(this.connection.get());
+	}
+
+	private FenceRow row(LockLease lease) {
+		return this.guard.of(lease).row(this.connection.get(), lease.name(), token(lease));
+	}
+
+	/** Return whether a statement has failed because an earlier one has. */
+	private boolean isAborted(Throwable failure) {
+		return failure instanceof R2dbcException && session().classify(failure) == SqlError.ABORTED;
 	}
 
 	/** Return whether this transaction or an outer one has locked the row for a token. */
@@ -96,17 +126,27 @@ final class TransactionClaims {
 			if (this.leases.containsKey(lease)) {
 				return Mono.empty();
 			}
-			Mono<Void> claim = claim(lease, true);
+			Mono<Void> claim = claim(lease, Occasion.ENTERING);
 			if ((this.readOnly || claimedByJdbc) && !owner(lease).rows.containsKey(lease.name())) {
 				Mono<Void> withoutSnapshot = this.readOnly ? ahead : unlessCommitted(lease, claim);
-				claim = PostgresTransaction.hasSnapshot(this.connection.get())
+				claim = needsSecondConnection()
 					.flatMap((snapshot) -> (snapshot && claimOnAcquire) ? this.guard.of(lease)
 						.claimBeside(this.connection.get(), lease.name(), token(lease))
 						.doOnSuccess((done) -> this.beside.add(lease)) : withoutSnapshot);
 			}
 			// The critical section may still begin a transaction of its own
-			return claim.onErrorResume(PostgresTransaction::isAborted, (ex) -> ahead).doOnSuccess((done) -> add(lease));
+			return (this.readOnly ? claim : this.connection.stayInTransaction(session()).then(claim))
+				.onErrorResume(this::isAborted, (ex) -> ahead)
+				.doOnSuccess((done) -> add(lease));
 		});
+	}
+
+	/**
+	 * Return whether the transaction may have a snapshot that its own claim cannot check.
+	 */
+	private Mono<Boolean> needsSecondConnection() {
+		return (this.readOnly && session().has(SqlTrait.SNAPSHOT_AT_FIRST_READ)) ? Mono.just(true)
+				: session().hasRow(SqlText.HAS_SNAPSHOT);
 	}
 
 	/**
@@ -115,9 +155,8 @@ final class TransactionClaims {
 	 * request, which must wait.
 	 */
 	private Mono<Void> unlessCommitted(LockLease lease, Mono<Void> claim) {
-		return (lease instanceof ManagedLease managed && managed.isSent()) ? claim
-				: this.guard.isClaimed(this.connection.get(), lease.name(), token(lease))
-					.flatMap((claimed) -> claimed ? Mono.empty() : claim);
+		return ((lease instanceof ManagedLease managed && managed.isSent()) || session().isChangedByQuery()) ? claim
+				: row(lease).isClaimed().flatMap((claimed) -> claimed ? Mono.empty() : claim);
 	}
 
 	private void add(LockLease lease) {
@@ -144,20 +183,21 @@ final class TransactionClaims {
 		return this;
 	}
 
-	private Mono<Void> claim(LockLease lease, boolean limitsWait) {
+	private Mono<Void> claim(LockLease lease, Occasion occasion) {
 		TransactionClaims owner = owner(lease);
-		return equals(owner) ? claimHere(lease, limitsWait)
-				: owner.connection.run(() -> owner.claimHere(lease, limitsWait))
-					.onErrorResume(PostgresTransaction::isAborted, (ex) -> claimHere(lease, true));
+		return equals(owner) ? claimHere(lease, occasion) : owner.connection.run(() -> owner.claimHere(lease, occasion))
+			.onErrorResume(this::isAborted, (ex) -> claimHere(lease, Occasion.RESTORING));
 	}
 
-	private Mono<Void> claimHere(LockLease lease, boolean limitsWait) {
-		Mono<Void> claim = Mono
-			.defer(() -> this.guard.of(lease).claim(this.connection.get(), lease.name(), token(lease)));
-		return (limitsWait ? this.guard.limitWait(this.connection.get(), claim) : claim)
+	private Mono<Void> claimHere(LockLease lease, Occasion occasion) {
+		return Mono.defer(() -> row(lease).claim(occasion)).doOnError(R2dbcException.class, (ex) -> {
+			if (session().mayHaveRolledBack(ex)) {
+				this.rolledBackBy = ex;
+			}
+		})
 			.doOnSuccess((done) -> this.rows.put(lease.name(), lease))
 			// An error releases only the rows that were locked after the last savepoint
-			.onErrorComplete((ex) -> PostgresTransaction.isAborted(ex) && precedesSavepoint(lease) && holds(lease));
+			.onErrorComplete((ex) -> isAborted(ex) && precedesSavepoint(lease) && holds(lease));
 	}
 
 	private boolean precedesSavepoint(LockLease lease) {
@@ -167,9 +207,10 @@ final class TransactionClaims {
 
 	/** Check right before the commit that the transaction may commit. */
 	Mono<Void> check() {
-		return this.readOnly ? Mono.empty() : inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease)))
+		return this.readOnly ? Mono.empty() : Mono.defer(this::requireWhole)
+			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease))))
 			// The commit will fail, as it does without a lock
-			.onErrorComplete(PostgresTransaction::isAborted)
+			.onErrorComplete(this::isAborted)
 			.onErrorMap(
 					(ex) -> (ex instanceof LockLostException || ex instanceof StaleFencingTokenException)
 							&& hasCommitted(),
@@ -177,6 +218,14 @@ final class TransactionClaims {
 							ex.getMessage() + ". Another write has committed under the lock. Check the data before you "
 									+ "repeat the call, or do everything in one transaction",
 							ex));
+	}
+
+	/** A chain that continues without its lock would commit only its later writes. */
+	private Mono<Void> requireWhole() {
+		R2dbcException cause = this.rolledBackBy;
+		return (cause == null) ? Mono.empty()
+				: Mono.error(new UnexpectedRollbackException("The database may have rolled back the first part of the "
+						+ "transaction while it waited for a lock. Run the whole transaction again", cause));
 	}
 
 	private Mono<Void> check(LockLease lease) {
@@ -189,9 +238,14 @@ final class TransactionClaims {
 			return this.guard.of(lease).claimAndCommit(lease.name(), token(lease));
 		}
 		// One transaction may serve several tokens of a key, in their order
-		return claim(owner(lease).rows.getOrDefault(lease.name(), lease), false).then(Mono.defer(() -> {
+		LockLease claimed = owner(lease).rows.get(lease.name());
+		Mono<Void> claim = (claimed != null) ? claim(claimed, Occasion.REPEATING) : claim(lease, Occasion.FIRST);
+		return claim.then(Mono.defer(() -> {
 			TransactionClaims owner = owner(lease);
-			return (equals(owner) || owner.committedInside.contains(lease)) ? Mono.empty()
+			if (equals(owner)) {
+				return row(this.rows.getOrDefault(lease.name(), lease)).checkInnerCommits();
+			}
+			return owner.committedInside.contains(lease) ? Mono.empty()
 					: this.guard.claimInner(this.connection.get(), lease.name(), token(lease));
 		}));
 	}
@@ -231,7 +285,7 @@ final class TransactionClaims {
 				(lease) -> !this.rows.containsKey(lease.name()) ? Mono.empty()
 						: Mono
 							.usingWhen(Mono.from(own.beginTransaction()).thenReturn(own),
-									(begun) -> claimHere(lease, true), Connection::commitTransaction,
+									(begun) -> claimHere(lease, Occasion.RESTORING), Connection::commitTransaction,
 									(begun, ex) -> begun.rollbackTransaction(), Connection::rollbackTransaction)
 							.onErrorResume((ex) -> notRestored(lease, ex)));
 	}
@@ -239,7 +293,7 @@ final class TransactionClaims {
 	Mono<Void> savepointCreated() {
 		Set<String> locked = Set.copyOf(this.rows.keySet());
 		// The driver silently skips a savepoint in an aborted transaction
-		return (locked.isEmpty() ? Mono.just(true) : PostgresTransaction.isIntact(this.connection.get()))
+		return (locked.isEmpty() ? Mono.just(true) : session().isIntact())
 			.doOnNext((created) -> this.savepoints
 				.push(created ? locked : Objects.requireNonNullElse(this.savepoints.peek(), Set.of())))
 			.then();
@@ -256,7 +310,7 @@ final class TransactionClaims {
 	private Mono<Void> restoreClaims() {
 		return inOrder(this.rows.values(),
 				(lease) -> precedesSavepoint(lease) ? Mono.empty()
-						: this.connection.runUnlessEnding(claimHere(lease, true))
+						: this.connection.runUnlessEnding(claimHere(lease, Occasion.RESTORING))
 							.onErrorResume((ex) -> notRestored(lease, ex)));
 	}
 

@@ -6,7 +6,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 import io.r2dbc.spi.Connection;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.sql.SqlText;
 import reactor.core.publisher.Mono;
 
 /**
@@ -21,6 +23,9 @@ final class TransactionConnection {
 	private final AtomicReference<CompletableFuture<Void>> last = new AtomicReference<>(CompletableFuture.allOf());
 
 	private volatile boolean ending;
+
+	/** Whether auto-commit must be restored; {@code null} if nobody has looked yet. */
+	private volatile @Nullable Boolean autoCommitted;
 
 	TransactionConnection(Connection connection) {
 		this.connection = connection;
@@ -59,6 +64,27 @@ final class TransactionConnection {
 					.toFuture(), true)
 				.<Void>dematerialize();
 		});
+	}
+
+	/**
+	 * Switch auto-commit off, as Spring does for JDBC. Some drivers leave it on during a
+	 * transaction. After a rollback by the database, for example at a deadlock, each
+	 * further statement would commit without a claim.
+	 */
+	Mono<Void> stayInTransaction(R2dbcSession session) {
+		return Mono.defer(() -> (this.autoCommitted != null) ? Mono.empty()
+				: session.hasRow(SqlText.FALLS_BACK_TO_AUTO_COMMIT)
+					.doOnNext((on) -> this.autoCommitted = on)
+					.flatMap((on) -> on ? Mono.from(this.connection.setAutoCommit(false)) : Mono.empty()));
+	}
+
+	/** Undo {@link #stayInTransaction}, which would commit what a failure has left. */
+	Mono<Void> restoreAutoCommit() {
+		return Mono.defer(() -> !Boolean.TRUE.equals(this.autoCommitted) ? Mono.empty()
+				: Mono.from(this.connection.rollbackTransaction())
+					.then(Mono.defer(() -> Mono.from(this.connection.setAutoCommit(true))))
+					// The connection is broken, which must not hide the outcome
+					.onErrorComplete());
 	}
 
 	boolean isEnding() {

@@ -2,16 +2,22 @@ package org.lockspring.autoconfigure;
 
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.fencing.FencingToken;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
+import org.lockspring.sql.SqlDialect;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -22,6 +28,7 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.r2dbc.connection.DelegatingConnectionFactory;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.connection.init.ResourceDatabasePopulator;
 import org.springframework.r2dbc.core.DatabaseClient;
@@ -29,9 +36,12 @@ import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 @UsesServer("h2")
 @ExtendWith(OutputCaptureExtension.class)
@@ -69,6 +79,70 @@ class LockR2dbcAutoConfigurationTests {
 	void transactionManagerThatCannotBeFencedIsReported(CapturedOutput output) {
 		this.contextRunner.withUserConfiguration(Application.class, SpecialTransactionManager.class)
 			.run((context) -> assertThat(output).contains("Accounts#tokens", "'special' are not fenced"));
+	}
+
+	@Test
+	void missingTableIsReportedWithItsConfiguredName(CapturedOutput output) {
+		this.contextRunner.withUserConfiguration(Application.class)
+			.withPropertyValues("lock.tables.prefix=app_")
+			.run((context) -> await().untilAsserted(
+					() -> assertThat(output).contains("Accounts#tokens", "CREATE TABLE IF NOT EXISTS app_fence")));
+	}
+
+	@Test
+	void dialectWithoutReactiveClaimsIsReported(CapturedOutput output) {
+		this.contextRunner.withUserConfiguration(Application.class)
+			.withBean(SqlDialect.class, () -> SqlDialect.standard("H2"))
+			.run((context) -> {
+				await().untilAsserted(
+						() -> assertThat(output).contains("Accounts#tokens", "lock.fencing.r2dbc.enabled=false"));
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(context.getBean(Accounts.class).tokens()::block);
+				assertThat(TransactionalOperator.create(context.getBean(ReactiveTransactionManager.class))
+					.transactional(Mono.just("unlocked"))
+					.block()).isEqualTo("unlocked");
+			});
+	}
+
+	@Test
+	void guardCanBeTurnedOff(CapturedOutput output) {
+		this.contextRunner.withUserConfiguration(Application.class, OwnTransactionManager.class)
+			.withPropertyValues("lock.fencing.r2dbc.enabled=false")
+			.run((context) -> {
+				assertThat(context).doesNotHaveBean(R2dbcFencingGuard.class)
+					.doesNotHaveBean(FencedR2dbcTransactionManager.class);
+				assertThat(output).doesNotContain("'own' are not fenced");
+			});
+	}
+
+	@Test
+	void startDoesNotWaitForTheDatabase() {
+		CompletableFuture<Void> started = new CompletableFuture<>();
+		AtomicBoolean asked = new AtomicBoolean();
+		ConnectionFactory silent = new DelegatingConnectionFactory(ConnectionFactories.get("r2dbc:h2:mem:///silent")) {
+
+			@Override
+			public Mono<? extends Connection> create() {
+				asked.set(true);
+				started.join();
+				return Mono.never();
+			}
+
+		};
+		this.contextRunner.withBean(ConnectionFactory.class, () -> silent)
+			.withBean(Accounts.class, () -> new Accounts(DatabaseClient.create(silent)))
+			.run((context) -> {
+				started.complete(null);
+				assertThat(context).hasNotFailed();
+				await().untilTrue(asked);
+			});
+	}
+
+	@Test
+	void guardNeedsNoSpringJdbc() {
+		this.contextRunner.withBean(ConnectionFactory.class, new Application()::connectionFactory)
+			.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.boot.jdbc"))
+			.run((context) -> context.getBean(R2dbcFencingGuard.class).claim("r", new FencingToken(1)));
 	}
 
 	@Test

@@ -6,8 +6,8 @@ import org.lockspring.testing.UsesServer;
 class H2ReactiveLawsTests extends ReactiveLawsContract {
 
 	@Override
-	Database database() {
-		return Database.H2;
+	ReactiveDatabase database() {
+		return new ReactiveDatabase(Database.H2);
 	}
 
 }

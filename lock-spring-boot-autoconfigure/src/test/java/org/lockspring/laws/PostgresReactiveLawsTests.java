@@ -8,8 +8,8 @@ import org.lockspring.testing.UsesServer;
 class PostgresReactiveLawsTests extends ReactiveLawsContract {
 
 	@Override
-	Database database() {
-		return Database.POSTGRESQL;
+	ReactiveDatabase database() {
+		return new ReactiveDatabase(Database.POSTGRESQL);
 	}
 
 }

@@ -14,6 +14,7 @@ import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.postgresql.PostgresqlConnectionConfiguration;
 import io.r2dbc.postgresql.PostgresqlConnectionFactory;
+import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
@@ -21,6 +22,7 @@ import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.autoconfigure.LockR2dbcAutoConfiguration;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.Configurations;
@@ -31,11 +33,14 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /** A database with a counter, which instances share through JDBC or R2DBC. */
 final class ReactiveDatabase implements AutoCloseable {
+
+	private final String platform;
 
 	private final List<String> properties;
 
@@ -46,11 +51,22 @@ final class ReactiveDatabase implements AutoCloseable {
 	private final List<ConnectionPool> pools = new ArrayList<>();
 
 	ReactiveDatabase(Database database) {
-		this.properties = database.create();
+		this(database.name().toLowerCase(Locale.ROOT), database.create());
+	}
+
+	/** Use an empty MySQL or MariaDB database, with the R2DBC driver of its JDBC URL. */
+	ReactiveDatabase(DriverManagerDataSource empty) {
+		this(empty.getUrl().startsWith("jdbc:mysql:") ? "mysql" : "mariadb",
+				List.of("spring.datasource.url=" + empty.getUrl(), "spring.datasource.username=" + empty.getUsername(),
+						"spring.datasource.password=", LongTtl.PROPERTY, "lock.jdbc.initialize-schema=always"));
+	}
+
+	private ReactiveDatabase(String platform, List<String> properties) {
+		this.platform = platform;
+		this.properties = properties;
 		this.connection = new SingleConnectionDataSource(property("url"), property("username"), property("password"),
 				true);
-		new ResourceDatabasePopulator(new ClassPathResource(
-				"org/lockspring/jdbc/schema-fence-" + database.name().toLowerCase(Locale.ROOT) + ".sql"))
+		new ResourceDatabasePopulator(new ClassPathResource("org/lockspring/jdbc/schema-fence-" + platform + ".sql"))
 			.execute(this.connection);
 		jdbc().execute("CREATE TABLE counter (id VARCHAR(40) PRIMARY KEY, amount BIGINT)");
 	}
@@ -62,6 +78,14 @@ final class ReactiveDatabase implements AutoCloseable {
 			.findFirst()
 			.orElseThrow()
 			.substring(prefix.length());
+	}
+
+	String platform() {
+		return this.platform;
+	}
+
+	boolean isInnoDb() {
+		return this.platform.equals("mysql") || this.platform.equals("mariadb");
 	}
 
 	JdbcTemplate jdbc() {
@@ -81,29 +105,35 @@ final class ReactiveDatabase implements AutoCloseable {
 
 	/**
 	 * Create a connection pool.
-	 * @param waits whether a statement waits for a locked row, or fails
+	 * @param waits whether a statement waits for a locked row, or fails. MySQL waits 1 s
 	 */
 	ConnectionPool pool(int size, boolean waits) {
 		String url = property("url");
-		ConnectionFactory connections = url.startsWith("jdbc:h2:")
-				? new H2ConnectionFactory(H2ConnectionConfiguration.builder()
-					.url(url.substring("jdbc:h2:".length()))
-					.option("LOCK_TIMEOUT=" + (waits ? 30_000 : 1))
-					.username(property("username"))
-					.password("")
-					.build())
-				: new PostgresqlConnectionFactory(PostgresqlConnectionConfiguration.builder()
-					.host("127.0.0.1")
-					.port(PostgresServer.port())
-					.database(url.substring(url.lastIndexOf('/') + 1))
-					.username(property("username"))
-					.password(property("password"))
-					.options(Map.of("lock_timeout", waits ? "0" : "1"))
-					.build());
+		ConnectionFactory connections = isInnoDb() ? innoDb(url, waits)
+				: url.startsWith("jdbc:h2:")
+						? new H2ConnectionFactory(H2ConnectionConfiguration.builder()
+							.url(url.substring("jdbc:h2:".length()))
+							.option("LOCK_TIMEOUT=" + (waits ? 30_000 : 1))
+							.username(property("username"))
+							.password("")
+							.build())
+						: new PostgresqlConnectionFactory(PostgresqlConnectionConfiguration.builder()
+							.host("127.0.0.1")
+							.port(PostgresServer.port())
+							.database(url.substring(url.lastIndexOf('/') + 1))
+							.username(property("username"))
+							.password(property("password"))
+							.options(Map.of("lock_timeout", waits ? "0" : "1"))
+							.build());
 		ConnectionPool pool = new ConnectionPool(
 				ConnectionPoolConfiguration.builder(connections).initialSize(0).maxSize(size).build());
 		this.pools.add(pool);
 		return pool;
+	}
+
+	private ConnectionFactory innoDb(String url, boolean waits) {
+		return ConnectionFactories.get(url.replace("jdbc:", "r2dbc:").replace("//", "//" + property("username") + "@")
+				+ "?sessionVariables=innodb_lock_wait_timeout=" + (waits ? 40 : 0));
 	}
 
 	private HikariDataSource dataSource() {

@@ -8,18 +8,27 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 /** Locks inside and around reactive transactions. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ReactiveLawsContract {
 
+	private ReactiveDatabase database;
+
 	private ReactivePrograms programs;
 
-	abstract Database database();
+	abstract ReactiveDatabase database();
+
+	/** Return how many programs run, at least those that cover all pairs. */
+	int programs() {
+		return 250;
+	}
 
 	@BeforeAll
 	void start() {
-		this.programs = new ReactivePrograms(database());
+		this.database = database();
+		this.programs = new ReactivePrograms(this.database);
 	}
 
 	@AfterAll
@@ -29,7 +38,8 @@ abstract class ReactiveLawsContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(250)).containsKeys("transparent", "returned");
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(programs())).containsKeys("transparent",
+				"returned");
 	}
 
 	@ParameterizedTest
@@ -37,14 +47,14 @@ abstract class ReactiveLawsContract {
 			"READ_ONLY: [ ] RIVAL", "OUTER CAUGHT: [ READ OVERTAKE WRITE ]", "OUTER ONE_CONNECTION: [ ]",
 			"SAVEPOINT NESTED: [ ] AGAIN", "REPEATABLE_READ NESTED: [ ] PARALLEL", "SENDER: [ AGAIN ]",
 			": [ WRITE OVERTAKE AGAIN ]", "EFFICIENCY REQUIRED JDBC ONE_CONNECTION: [ AGAIN WRITE ] OTHER_MODE",
-			"SENDER OUTER JDBC: [ ] AGAIN", "OUTER JDBC: [ WRITE_BLOCKING ]", "OUTER JDBC: [ READ OVERTAKE WRITE ]",
-			"EFFICIENCY OUTER: [ ] OTHER_MODE", "OUTER OLDER_R2DBC: [ WRITE_NEW ] ABORT",
-			"OUTER OLDER_JDBC: [ WRITE_NEW ] ABORT", "REPEATABLE_READ CAUGHT OLDER_JDBC: [ WRITE_NEW AGAIN ] RESUME",
-			"OUTER OLDER_RELEASE: [ WRITE_NEW ] THROW", "SAVEPOINT CAUGHT OLDER_RELEASE: [ WRITE_NEW THROW ] RESUME",
-			"OUTER: [ WRITE_NEW ] REVOKE", "OUTER REQUIRES_NEW CAUGHT: [ WRITE REVOKE ] READ",
-			"REPEATABLE_READ: READ RIVAL [ WRITE_NEW ]", "READ_ONLY_SNAPSHOT: READ RIVAL [ WRITE_NEW ]",
-			"REPEATABLE_READ JDBC: READ [ WRITE ]", "OUTER: [ READ BAD_SQL WRITE_NEW ]",
-			"OUTER NESTED: [ READ BAD_SQL WRITE_NEW ]" })
+			"SENDER OUTER JDBC: [ ] AGAIN", "OUTER JDBC: [ READ OVERTAKE WRITE ]", "EFFICIENCY OUTER: [ ] OTHER_MODE",
+			"OUTER OLDER_R2DBC: [ WRITE_NEW ] ABORT", "OUTER OLDER_JDBC: [ WRITE_NEW ] ABORT",
+			"REPEATABLE_READ CAUGHT OLDER_JDBC: [ WRITE_NEW AGAIN ] RESUME", "OUTER OLDER_RELEASE: [ WRITE_NEW ] THROW",
+			"SAVEPOINT CAUGHT OLDER_RELEASE: [ WRITE_NEW THROW ] RESUME", "OUTER: [ WRITE_NEW ] REVOKE",
+			"OUTER REQUIRES_NEW CAUGHT: [ WRITE REVOKE ] READ", "REPEATABLE_READ: READ RIVAL [ WRITE_NEW ]",
+			"READ_ONLY_SNAPSHOT: READ RIVAL [ WRITE_NEW ]", "REPEATABLE_READ JDBC: READ [ WRITE ]",
+			"OUTER: [ READ BAD_SQL WRITE_NEW ]", "OUTER NESTED: [ READ BAD_SQL WRITE_NEW ]",
+			"OUTER REQUIRES_NEW OLDER_JDBC: [ AGAIN ] PARALLEL" })
 	void shrunkProgramKeepsTheLaws(String program) {
 		assertThat(this.programs.check(program))
 			.matches((verdict) -> !verdict.violated() && !verdict.label().startsWith("unprotected"));
@@ -52,6 +62,8 @@ abstract class ReactiveLawsContract {
 
 	@Test
 	void blockingWriteCommitsAndCountsForTheOutcome() {
+		assumeFalse(this.database.isInnoDb(), "The claim of the reactive transaction makes a blocking one wait");
+		assertThat(this.programs.check("OUTER JDBC: [ WRITE_BLOCKING ]")).isEqualTo(Verdict.holds("transparent"));
 		assertThat(this.programs.check("OUTER JDBC: [ WRITE_BLOCKING ] RIVAL")).isEqualTo(Verdict.holds("returned"));
 		assertThat(this.programs.check("OUTER JDBC: [ WRITE_BLOCKING ] REVOKE"))
 			.isEqualTo(Verdict.holds("LockOutcomeUnknownException"));

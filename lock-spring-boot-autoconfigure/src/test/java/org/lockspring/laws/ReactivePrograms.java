@@ -15,22 +15,30 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 
 	private static final List<String> TABLES = List.of("written", "counter", "lock_fence");
 
-	private final Database kind;
-
 	private final ReactiveDatabase database;
 
 	private final Map<List<Enum<?>>, ReactiveApplication> applications = new HashMap<>();
 
-	ReactivePrograms(Database kind) {
-		this.kind = kind;
-		this.database = new ReactiveDatabase(kind);
+	ReactivePrograms(ReactiveDatabase database) {
+		this.database = database;
 		this.database.jdbc().execute("CREATE TABLE written (id VARCHAR(40), writer BIGINT)");
-		this.database.jdbc().execute((kind == Database.H2) ? "SET LOCK_TIMEOUT 1" : "SET lock_timeout = 1");
-		if (kind == Database.POSTGRESQL) {
+		this.database.jdbc()
+			.execute(database.isInnoDb() ? "SET innodb_lock_wait_timeout = 0"
+					: isPostgres() ? "SET lock_timeout = 1" : "SET LOCK_TIMEOUT 1");
+		if (isPostgres()) {
 			// Autovacuum would lock an emptied table, and no statement waits here
 			TABLES.forEach(
 					(table) -> this.database.jdbc().execute("ALTER TABLE " + table + " SET (vacuum_truncate = false)"));
 		}
+	}
+
+	private boolean isPostgres() {
+		return this.database.platform().equals("postgresql");
+	}
+
+	/** REPEATABLE READ is the default of MySQL and MariaDB. */
+	private boolean hasSnapshot(Program<Step> program) {
+		return program.get(Outer.class).hasSnapshot() || (this.database.isInnoDb() && !program.has(Outer.NO_OUTER));
 	}
 
 	@Override
@@ -83,6 +91,9 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 				|| (program.has(Outer.NO_OUTER) && !program.has(Own.NO_OWN)))) {
 			return false;
 		}
+		if (program.has(Step.WRITE_BLOCKING) && this.database.isInnoDb() && hasSnapshot(program)) {
+			return false;
+		}
 		return !(program.has(Pool.ONE_CONNECTION) && (claimsBeside || program.has(Own.REQUIRES_NEW, Step.WRITE_NEW)))
 				&& !(readOnly && program.has(Step.WRITE) && !program.has(Own.REQUIRES_NEW))
 				&& !(readOnly && program.has(Step.PARALLEL))
@@ -105,9 +116,13 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 		ReactiveRun.Result result = new ReactiveRun(this.database, application, program, true).execute();
 		if (program.has(Older.NO_OLDER) && !program.has(Step.RIVAL, Step.OVERTAKE, Step.REVOKE, Step.ABORT)) {
 			ReactiveRun.Result reference = new ReactiveRun(this.database, application, program, false).execute();
-			if (!result.equals(reference) && program.get(Outer.class).hasSnapshot() && result
+			if (!result.equals(reference) && hasSnapshot(program) && result
 				.equals(new ReactiveRun(this.database, application, program, false).withQueryForClaim().execute())) {
 				return Verdict.holds("not transparent: the claim starts the snapshot");
+			}
+			if (!result.equals(reference) && this.database.isInnoDb() && hasSnapshot(program)
+					&& program.has(Backend.JDBC) && program.has(Step.READ, Mode.EFFICIENCY) && !result.ran()) {
+				return Verdict.holds("not transparent: the JDBC guard has replaced the claim in the snapshot");
 			}
 			return result.equals(reference) ? Verdict.holds("transparent")
 					: Verdict.violates("transparency", result + " instead of " + reference);
@@ -132,13 +147,21 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 	/** Count the documented limits under their own labels. */
 	private Verdict lostUpdate(Program<Step> program, ReactiveRun.Result result) {
 		// On PostgreSQL, an error undoes the claim before the rollback does
-		boolean mayFail = this.kind == Database.POSTGRESQL && (program.has(Step.BAD_SQL)
+		boolean mayFail = isPostgres() && (program.has(Step.BAD_SQL)
 				|| (program.has(Failure.CAUGHT) && program.get(Outer.class).hasSnapshot()));
 		if (program.has(Older.OLDER_RELEASE) && (program.has(Step.ABORT) || (mayFail && program.has(Step.RESUME)))
 				&& program.has(Own.REQUIRES_NEW, Step.WRITE_NEW)) {
 			return Verdict.holds("unprotected: released version during the rollback");
 		}
-		if (program.get(Outer.class).hasSnapshot() && program.before().contains(Step.RIVAL)
+		if (this.database.isInnoDb() && hasSnapshot(program) && program.has(Step.RIVAL)
+				&& program.has(Mode.EFFICIENCY, Backend.DISABLED)) {
+			return Verdict.holds("unprotected: old snapshot without a claim");
+		}
+		if (this.database.isInnoDb() && hasSnapshot(program) && program.has(Own.REQUIRES_NEW, Step.WRITE_NEW)
+				&& (!result.reads().isEmpty() || program.has(Step.BAD_SQL))) {
+			return Verdict.holds("unprotected: own snapshot is older than an inner commit");
+		}
+		if (hasSnapshot(program) && program.before().contains(Step.RIVAL)
 				&& program.has(Step.WRITE_NEW, Step.WRITE_BLOCKING)
 				&& program.has(Mode.EFFICIENCY, Backend.DISABLED, Backend.JDBC)) {
 			return Verdict.holds("unprotected: old snapshot written by another transaction");
@@ -154,7 +177,7 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 
 	@Override
 	public String toString() {
-		return "reactive programs on " + this.kind;
+		return "reactive programs on " + this.database.platform();
 	}
 
 	enum Mode {

@@ -119,7 +119,7 @@ final class ReactiveRun {
 
 	/** Let a run without the lock send a query in place of each claim. */
 	ReactiveRun withQueryForClaim() {
-		this.claim = this.client.sql("SELECT 1").then().onErrorComplete();
+		this.claim = this.client.sql("SELECT 1 FROM lock_fence").then().onErrorComplete();
 		return this;
 	}
 

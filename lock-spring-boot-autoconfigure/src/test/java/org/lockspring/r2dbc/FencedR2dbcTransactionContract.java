@@ -1,10 +1,13 @@
 package org.lockspring.r2dbc;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
 import io.r2dbc.spi.ConnectionFactory;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
@@ -13,6 +16,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
@@ -20,8 +24,11 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.GuardedResourceContract;
 import org.lockspring.fencing.HeldToken;
+import org.lockspring.fencing.InnerCommits;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.LockTables;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.r2dbc.connection.init.ResourceDatabasePopulator;
@@ -63,6 +70,10 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 
 	/** The platform in the name of the schema file. */
 	abstract String platform();
+
+	/** Fail in place of a claim that would wait, if the database cannot. */
+	void failIfClaimed(String resource) {
+	}
 
 	@BeforeEach
 	void createTables() {
@@ -172,6 +183,82 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 			.withMessageContaining("DELETE FROM lock_fence WHERE namespace = 'memory'");
 	}
 
+	@Test
+	void missingTableIsReportedWithItsStatement() {
+		try (R2dbcFencingGuard other = guard(new LockTables(null, "absent_", List.of()))) {
+			for (ThrowingCallable use : List.<ThrowingCallable>of(other.verify()::block,
+					() -> other.claim(NAME, new FencingToken(1, "a")))) {
+				assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(use)
+					.withMessageContaining("CREATE TABLE IF NOT EXISTS absent_fence")
+					.matches((ex) -> !ex.isRetryable());
+			}
+		}
+	}
+
+	@Test
+	void tableMayHaveASchemaAndAPrefix() throws IOException {
+		String schema = "s" + UUID.randomUUID().toString().replace("-", "");
+		LockTables tables = new LockTables(schema, "app_", List.of());
+		execute("CREATE SCHEMA " + schema).block();
+		execute(tables.rename(new ClassPathResource("org/lockspring/jdbc/schema-fence-" + platform() + ".sql")
+			.getContentAsString(StandardCharsets.UTF_8)
+			.replace("owner VARCHAR(255)", "owner VARCHAR(64)"))).block();
+		try (R2dbcFencingGuard other = guard(tables)) {
+			other.verify().block();
+			other.claim(NAME, new FencingToken(2, "o".repeat(100)));
+			other.claim(NAME, new FencingToken(2, "o".repeat(100)));
+			assertThatExceptionOfType(StaleFencingTokenException.class)
+				.isThrownBy(() -> other.claim(NAME, new FencingToken(2, "o".repeat(101))));
+		}
+		assertThat(tokens()).isEmpty();
+	}
+
+	@Test
+	void oddNamesAreComparedWithTheRowsOfBothGuards() {
+		for (String name : List.of("x".repeat(300), "a\0b", "é".repeat(200))) {
+			insert(new FenceClaim(name, new FencingToken(5), "memory", false).key(), 5);
+			assertThatExceptionOfType(StaleFencingTokenException.class)
+				.isThrownBy(() -> this.guard.claim(name, new FencingToken(4, "a")));
+			this.guard.claim(name, new FencingToken(6, "a"));
+		}
+		// The released guard hashed no name, and knew only these databases
+		if (List.of("h2", "postgresql").contains(platform())) {
+			insert("ü".repeat(200), 5);
+			assertThatExceptionOfType(StaleFencingTokenException.class)
+				.isThrownBy(() -> this.guard.claim("ü".repeat(200), new FencingToken(4, "a")));
+		}
+	}
+
+	@Test
+	void guardDeletesTheOldRowsOfItsOwnNamespaces() {
+		insert("app:{old}", 1);
+		insert(InnerCommits.of("app:{old}"), 2);
+		insert("other:{old}", 3);
+		execute("UPDATE lock_fence SET updated_at = TIMESTAMP '2020-01-01 00:00:00'").block();
+		try (R2dbcFencingGuard cleaning = guard(LockTables.DEFAULT)) {
+			cleaning.claim(NAME, new FencingToken(4, "a"));
+			cleaning.housekeeping().clean();
+		}
+		assertThat(tokens()).containsExactly(3L, 4L);
+	}
+
+	private R2dbcFencingGuard guard(LockTables tables) {
+		return new R2dbcFencingGuard(this.connections, tables, "memory", Duration.ofMinutes(1), Duration.ofDays(7));
+	}
+
+	private void insert(String key, long token) {
+		execute("INSERT INTO lock_fence VALUES ('%s', %d, 'b', 'memory', CURRENT_TIMESTAMP)".formatted(key, token))
+			.block();
+	}
+
+	private List<Long> tokens() {
+		return this.database.sql("SELECT token FROM lock_fence ORDER BY token")
+			.mapValue(Long.class)
+			.all()
+			.collectList()
+			.block();
+	}
+
 	@Override
 	protected Resource create() {
 		String id = UUID.randomUUID().toString();
@@ -221,6 +308,7 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 
 		private void begin() {
 			try {
+				failIfClaimed(this.id);
 				this.status = CurrentLock.with(this.lease,
 						() -> send(this.manager.getReactiveTransaction(new DefaultTransactionDefinition())));
 			}

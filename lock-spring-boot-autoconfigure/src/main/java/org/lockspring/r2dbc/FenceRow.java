@@ -1,0 +1,182 @@
+package org.lockspring.r2dbc;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+import io.r2dbc.spi.IsolationLevel;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.fencing.InnerCommits;
+import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlError;
+import org.lockspring.sql.SqlKey;
+import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlText;
+import org.lockspring.sql.SqlTrait;
+import reactor.core.publisher.Mono;
+
+/** Sends the statements of one {@linkplain FenceClaim claim} on one connection. */
+final class FenceRow {
+
+	/** R2DBC does not report the width of a column. A dialect may look it up. */
+	private static final int NARROWEST_OWNER = 64;
+
+	private static final Pattern STORABLE = Pattern.compile("(?!#)[^\\x00\\p{Cs}]*");
+
+	private static final int MAX_KEY_LENGTH = 256;
+
+	private static final String NEWEST_OF_BOTH = "SELECT token, owner, namespace FROM lock_fence "
+			+ "WHERE resource IN (:resource, :inner) ORDER BY token DESC, CASE WHEN resource = :inner THEN 1 ELSE 0 END";
+
+	private final R2dbcSession session;
+
+	private final FenceClaim claim;
+
+	private final Duration timeout;
+
+	private final Map<String, Object> parameters;
+
+	FenceRow(R2dbcSession session, FenceClaim claim, Duration timeout) {
+		this.session = session;
+		this.claim = claim;
+		this.timeout = timeout;
+		this.parameters = new HashMap<>(claim.parameters(NARROWEST_OWNER));
+		this.parameters.put("inner", new SqlKey(InnerCommits.of(claim.resource())));
+		this.parameters.put("millis", R2dbcSession.millis(timeout));
+	}
+
+	/** Claim, as a part of the connection's transaction if one is open. */
+	Mono<Void> claim(Occasion occasion) {
+		if (this.session.has(SqlTrait.LOCKS_GAPS)) {
+			return explained(lockAndUpdate(occasion));
+		}
+		Mono<Void> upsert = upsert(this.parameters).then(upsertUnhashed());
+		return explained((occasion == Occasion.ENTERING || occasion == Occasion.RESTORING)
+				? this.session.limitWait(this.timeout, upsert) : upsert);
+	}
+
+	private Mono<Void> upsert(Map<String, ?> row) {
+		return this.session.update("{fence_claim}", row)
+			.filter((changed) -> changed == 0)
+			.flatMap((refused) -> requireAccepted(this.session.query(NEWEST_OF_BOTH, row))
+				.then(Mono.error(() -> new LockUnavailableException(
+						"The row of '%s' has changed during the claim. Try again".formatted(this.claim.resource()),
+						null, true))));
+	}
+
+	/** Earlier releases hash no name for R2DBC, and must stay excluded. */
+	private Mono<Void> upsertUnhashed() {
+		String name = this.claim.resource();
+		if (name.equals(this.claim.key()) || name.length() > MAX_KEY_LENGTH || !STORABLE.matcher(name).matches()) {
+			return Mono.empty();
+		}
+		Map<String, Object> row = new HashMap<>(this.parameters);
+		row.put("resource", new SqlKey(name));
+		return upsert(row);
+	}
+
+	/** An UPDATE without a row could lock a gap, and block the INSERT of others. */
+	private Mono<Void> lockAndUpdate(Occasion occasion) {
+		Mono<Boolean> update = this.session.update("{fence_claim}", this.parameters).map((changed) -> changed > 0);
+		Mono<Void> locked = lock().then((occasion == Occasion.ENTERING) ? requireNewSnapshot() : Mono.empty())
+			.then(update)
+			.flatMap((changed) -> changed ? Mono.empty() : requireAccepted(newest()));
+		return (occasion == Occasion.REPEATING) ? update.flatMap((changed) -> changed ? Mono.empty() : locked) : locked;
+	}
+
+	private Mono<List<SqlRow>> lock() {
+		Mono<List<SqlRow>> lock = this.session.query(SqlText.FENCE_LOCK, this.parameters);
+		return this.session.has(SqlTrait.LOCKS_GAPS) ? this.session.limitWait(this.timeout, lock) : lock;
+	}
+
+	private Mono<List<SqlRow>> newest() {
+		return this.session.query("{fence_select_newest}", this.parameters);
+	}
+
+	private Mono<List<SqlRow>> seen() {
+		return this.session.query("{fence_select}", this.parameters);
+	}
+
+	private Mono<Void> requireAccepted(Mono<List<SqlRow>> newest) {
+		return newest.doOnNext((rows) -> this.claim.requireAccepted(rows, this.session.database().tables())).then();
+	}
+
+	/**
+	 * Compare the snapshot with the locked row, where the database would not. Another
+	 * branch of the chain may have read during the wait.
+	 */
+	private Mono<Void> requireNewSnapshot() {
+		return Mono.defer(() -> this.session.mayHaveRead() ? newest() : Mono.<List<SqlRow>>empty())
+			.flatMap((newest) -> seen()
+				.flatMap((seen) -> (seen.equals(newest) || isIn(seen)) ? Mono.empty() : Mono.error(staleSnapshot())));
+	}
+
+	/**
+	 * Claim in a transaction of its own, for another one that cannot, and fail if the
+	 * snapshot of that one lacks the previous claim.
+	 */
+	Mono<Void> claimBeside(FenceRow snapshot) {
+		return explained(Mono.from(this.session.connection().beginTransaction(IsolationLevel.READ_COMMITTED))
+			.then(lock())
+			.flatMap((returned) -> returned.isEmpty() ? newest() : Mono.just(returned))
+			.delayUntil((previous) -> claim(Occasion.REPEATING))
+			.delayUntil((previous) -> this.session.connection().commitTransaction())
+			.filter((previous) -> hasOtherToken(previous) && snapshot.session.mayHaveRead())
+			.flatMap((previous) -> snapshot.seen().filter((seen) -> hasOtherToken(seen) && !seen.equals(previous)))
+			.flatMap((stale) -> Mono.error(staleSnapshot())));
+	}
+
+	private boolean hasOtherToken(List<SqlRow> rows) {
+		return rows.stream().noneMatch((row) -> row.number(0) == this.claim.token().value());
+	}
+
+	private LockUnavailableException staleSnapshot() {
+		return new LockUnavailableException(
+				("The transaction's snapshot is older than the last holder of '%s'. Retry the whole transaction, "
+						+ "acquire the lock before it begins, or use READ_COMMITTED")
+					.formatted(this.claim.resource()),
+				null, true);
+	}
+
+	/** Return whether the transaction sees the claim, without locking its row. */
+	Mono<Boolean> isClaimed() {
+		return explained(seen().map(this::isIn));
+	}
+
+	private boolean isIn(List<SqlRow> rows) {
+		return rows.stream().anyMatch((row) -> !row.text(1).isEmpty() && this.claim.isIn(row));
+	}
+
+	/**
+	 * Fail if an inner transaction has committed a newer token, unless the claim has
+	 * checked that. A write that looked for a missing row would lock its gap.
+	 */
+	Mono<Void> checkInnerCommits() {
+		return !this.session.has(SqlTrait.LOCKS_GAPS) ? Mono.empty()
+				: requireAccepted(this.session
+					.query("SELECT token, owner, namespace FROM lock_fence WHERE resource = :inner AND token > :token",
+							this.parameters)
+					.filter((newer) -> !newer.isEmpty()));
+	}
+
+	/** No retry helps against a table that is missing or forbidden. */
+	private <T> Mono<T> explained(Mono<T> statements) {
+		return statements.onErrorMap((ex) -> {
+			SqlError error = this.session.classify(ex);
+			if (error != SqlError.MISSING_TABLE && error != SqlError.DENIED) {
+				return ex;
+			}
+			SqlDatabase database = this.session.database();
+			return new LockUnavailableException(
+					"The table %s, which remembers fencing tokens, %s".formatted(database.tables().rename("lock_fence"),
+							(error == SqlError.MISSING_TABLE) ? "is missing. Run: " + database.createStatement("fence")
+									: "cannot be used: " + ex.getMessage()
+											+ ". Grant SELECT, INSERT, UPDATE and DELETE on it to the database's user"),
+					ex, false);
+		});
+	}
+
+}

@@ -1,0 +1,18 @@
+package org.lockspring.r2dbc;
+
+/** Why a token is claimed, which decides what the claim must expect. */
+enum Occasion {
+
+	/** The connection has read nothing, and its transaction may have its own timeout. */
+	FIRST,
+
+	/** A lock is acquired inside a transaction, which may have read data. */
+	ENTERING,
+
+	/** A rollback has undone the claim. */
+	RESTORING,
+
+	/** The transaction has locked the row, unless the database has rolled it back. */
+	REPEATING
+
+}

@@ -1,0 +1,99 @@
+package org.lockspring.r2dbc;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.ConnectionMetadata;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlText;
+import org.lockspring.sql.SqlTrait;
+import org.reactivestreams.Publisher;
+import org.springframework.r2dbc.core.binding.BindMarkersFactory;
+import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver;
+import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver.NoBindMarkersFactoryException;
+import reactor.core.publisher.Mono;
+
+/**
+ * Finds the dialect of each connection, since a routing factory has several databases.
+ */
+final class R2dbcDatabases {
+
+	private final ConnectionFactory connectionFactory;
+
+	private final LockTables tables;
+
+	private final Map<List<String>, Optional<Syntax>> known = new ConcurrentHashMap<>();
+
+	R2dbcDatabases(ConnectionFactory connectionFactory, LockTables tables) {
+		this.connectionFactory = connectionFactory;
+		this.tables = tables;
+	}
+
+	/**
+	 * Return a session on a connection. Sends nothing.
+	 * @throws InvalidLockDefinitionException if its database is not supported
+	 */
+	R2dbcSession session(Connection connection) {
+		Syntax syntax = syntax(connection).orElseThrow(() -> new InvalidLockDefinitionException(
+				"The R2DBC database '" + connection.getMetadata().getDatabaseProductName() + "'",
+				"its dialect cannot fence reactive transactions, so no lock with mode = CORRECTNESS is granted",
+				"If no lock protects data in it, set lock.fencing.r2dbc.enabled=false. Otherwise, write that data "
+						+ "through JDBC, or move it to a database that docs/fencing.md lists for R2DBC"));
+		return new R2dbcSession(connection, syntax.database(), syntax.markers());
+	}
+
+	/**
+	 * Return the connection for a new transaction, watched if its database needs that.
+	 */
+	Connection watch(Connection connection) {
+		return syntax(connection).filter((syntax) -> syntax.database().dialect().has(SqlTrait.SNAPSHOT_AT_FIRST_READ))
+			.isPresent() ? new WatchedConnection(connection) : connection;
+	}
+
+	private Optional<Syntax> syntax(Connection connection) {
+		ConnectionMetadata metadata = connection.getMetadata();
+		String product = String.valueOf(metadata.getDatabaseProductName());
+		String version = String.valueOf(metadata.getDatabaseVersion());
+		// One driver reports the distribution of the server as its product
+		return this.known.computeIfAbsent(List.of(product, version),
+				(key) -> find(new Product(product), version).or(() -> find(this.connectionFactory, version)));
+	}
+
+	private Optional<Syntax> find(ConnectionFactory named, String version) {
+		try {
+			SqlDatabase database = this.tables.in(named.getMetadata().getName(), version);
+			return database.dialect().text(SqlText.FENCE_CLAIM).isEmpty() ? Optional.empty()
+					: Optional.of(new Syntax(database, BindMarkersFactoryResolver.resolve(named)));
+		}
+		catch (InvalidLockDefinitionException | NoBindMarkersFactoryException | UnsupportedOperationException ex) {
+			// The last one comes from a routing factory without a default
+			return Optional.empty();
+		}
+	}
+
+	private record Syntax(SqlDatabase database, BindMarkersFactory markers) {
+	}
+
+	/** Spring finds bind markers by the name of a connection factory. */
+	private record Product(String name) implements ConnectionFactory {
+
+		@Override
+		public ConnectionFactoryMetadata getMetadata() {
+			return this::name;
+		}
+
+		@Override
+		public Publisher<? extends Connection> create() {
+			return Mono.error(new UnsupportedOperationException());
+		}
+
+	}
+
+}
