@@ -13,7 +13,7 @@ class MySqlReactiveLawsTests extends ReactiveLawsContract {
 		return new ReactiveDatabase(MySqlServer.freshDatabase());
 	}
 
-	/** Each rival that finds a row locked takes a second to give up. */
+	/** A statement that finds a row locked takes a second to give up. */
 	@Override
 	int programs() {
 		return 0;

@@ -1,5 +1,6 @@
 package org.lockspring.laws;
 
+import java.sql.SQLException;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
@@ -63,6 +65,8 @@ final class ReactiveRun {
 	 * ones.
 	 */
 	static final long OLDER = 8;
+
+	private static final int LOCK_NOWAIT = 3572;
 
 	private final ReactiveDatabase database;
 
@@ -342,7 +346,28 @@ final class ReactiveRun {
 	private void overtake() {
 		this.lost = true;
 		this.application.expire(this.key);
-		rival();
+		if (!wouldWaitOnMySql()) {
+			rival();
+		}
+	}
+
+	/** A claim for a locked row would fail too, but only after a second. */
+	private boolean wouldWaitOnMySql() {
+		if (!this.database.platform().equals("mysql")) {
+			return false;
+		}
+		try {
+			this.database.jdbc()
+				.queryForList("SELECT token FROM lock_fence WHERE resource = ? FOR UPDATE NOWAIT",
+						new StoredNames("laws").of(this.key));
+			return false;
+		}
+		catch (DataAccessException ex) {
+			if (ex.getCause() instanceof SQLException cause && cause.getErrorCode() == LOCK_NOWAIT) {
+				return true;
+			}
+			throw ex;
+		}
 	}
 
 	private void revoke() {
@@ -355,6 +380,9 @@ final class ReactiveRun {
 	}
 
 	private void resume() {
+		if (wouldWaitOnMySql()) {
+			return;
+		}
 		try {
 			if (this.program.has(Older.OLDER_JDBC, Older.OLDER_RELEASE)) {
 				this.application.writeWithJdbc(this.older, this.program.has(Older.OLDER_JDBC), statements(0, OLDER));
