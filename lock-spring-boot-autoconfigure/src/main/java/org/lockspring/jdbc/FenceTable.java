@@ -2,7 +2,6 @@ package org.lockspring.jdbc;
 
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlKey;
@@ -55,8 +54,7 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 		List<SqlRow> newest = this.session.query("{fence_select_newest}", row);
 		// After the wait: this query takes the snapshot if there is none yet
 		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
-		// Other transactions of the same lease update the row too
-		if (!newest.equals(snapshot) && !Stream.concat(snapshot.stream(), newest.stream()).allMatch(claim::isIn)) {
+		if (!claim.isCurrent(snapshot, newest)) {
 			throw new CannotAcquireLockException(("The transaction has read data before it claimed '%s', and another "
 					+ "holder has changed data since. Acquire the lock before the transaction begins, or run the "
 					+ "transaction again with the isolation level READ_COMMITTED")

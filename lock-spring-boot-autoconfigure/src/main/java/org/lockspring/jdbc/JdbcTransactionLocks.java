@@ -33,9 +33,8 @@ import org.springframework.dao.DataAccessException;
  * The transaction has the attributes that the locked method declares, and the method
  * joins it. Without a declaration, it is an ordinary transaction.
  * <p>
- * Callers without a connection queue in the process, so that only one of them
- * waits in the database for each lock. An interrupt ends the wait, in the database within
- * 1.5 s.
+ * Callers without a connection queue in the process, so that only one of them waits in
+ * the database for each lock. An interrupt ends the wait, in the database within 1.5 s.
  * <p>
  * Supports the databases that have a {@link org.lockspring.sql.SqlDialect}. Does not
  * support JTA transactions. On H2 at REPEATABLE_READ, a transaction that has read data

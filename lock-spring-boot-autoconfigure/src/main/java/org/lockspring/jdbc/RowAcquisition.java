@@ -220,7 +220,8 @@ final class RowAcquisition {
 	 */
 	private LockRows.Locked await(LockRows table, boolean joined) {
 		while (true) {
-			Duration wait = (!this.queuing || this.connected || this.ticket.hasPlace()) ? left(this.name) : Duration.ZERO;
+			Duration wait = (!this.queuing || this.connected || this.ticket.hasPlace()) ? left(this.name)
+					: Duration.ZERO;
 			boolean busy = this.waited || this.ticket.follows(this.name);
 			this.waited = !wait.isZero();
 			try {

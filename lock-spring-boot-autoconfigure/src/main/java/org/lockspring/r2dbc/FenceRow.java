@@ -111,7 +111,7 @@ final class FenceRow {
 	private Mono<Void> requireNewSnapshot() {
 		return Mono.defer(() -> this.session.mayHaveRead() ? newest() : Mono.<List<SqlRow>>empty())
 			.flatMap((newest) -> seen()
-				.flatMap((seen) -> (seen.equals(newest) || isIn(seen)) ? Mono.empty() : Mono.error(staleSnapshot())));
+				.flatMap((seen) -> this.claim.isCurrent(seen, newest) ? Mono.empty() : Mono.error(staleSnapshot())));
 	}
 
 	/**

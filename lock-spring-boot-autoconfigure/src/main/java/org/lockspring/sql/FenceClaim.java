@@ -86,6 +86,17 @@ public record FenceClaim(String resource, FencingToken token, String namespace, 
 	}
 
 	/**
+	 * Return whether a snapshot contains the work of all earlier holders.
+	 * @param seen the result of {@link SqlText#FENCE_SELECT}, after the row was locked
+	 * @param newest the result of {@link SqlText#FENCE_SELECT_NEWEST}
+	 * @return whether the snapshot has the newest row, or a claim of the same lease,
+	 * whose other transactions update the row too
+	 */
+	public boolean isCurrent(List<SqlRow> seen, List<SqlRow> newest) {
+		return seen.equals(newest) || seen.stream().anyMatch(this::isIn);
+	}
+
+	/**
 	 * Explain why the claim has changed no row.
 	 * @param rows the result of {@link SqlText#FENCE_SELECT_NEWEST}
 	 * @param tables the names of the tables
