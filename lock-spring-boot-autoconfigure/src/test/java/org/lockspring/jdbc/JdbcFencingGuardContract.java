@@ -493,6 +493,22 @@ abstract class JdbcFencingGuardContract {
 		assertThat(stored("r")).isEqualTo(3);
 	}
 
+	@Test
+	void snapshotFromBeforeTheFirstHolderIsRefusedAlsoAfterTheOwnClaim() {
+		assumeThat(failsOnOldSnapshot()).as("the database compares snapshots itself").isFalse();
+		TransactionTemplate transaction = transaction(this.pool);
+		transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
+		assertThatExceptionOfType(ConcurrencyFailureException.class)
+			.isThrownBy(() -> transaction.executeWithoutResult((status) -> {
+				stored("untouched"); // takes the snapshot
+				assertThat(this.threads.submit(() -> {
+					this.guard.claim("r", token(1));
+					this.guard.claim("r", token(2));
+				})).succeedsWithin(TIMEOUT);
+				this.guard.claimInTransaction("r", token(2), true);
+			}));
+	}
+
 	/** Whether a statement cannot change a row that is newer than its snapshot. */
 	abstract boolean failsOnOldSnapshot();
 
