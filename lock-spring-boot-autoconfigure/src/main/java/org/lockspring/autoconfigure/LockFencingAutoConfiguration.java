@@ -111,7 +111,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 	@Conditional(OnGuardedDataSource.class)
-	@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
+	@ConditionalOnSwitch(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 	@ConditionalOnMissingBean(value = FencingGuard.class,
 			ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class },
 			ignoredType = "org.lockspring.mongodb.MongoFencingGuard")
@@ -202,7 +202,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 	@Conditional(OnGuardedDataSource.class)
-	@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
+	@ConditionalOnSwitch(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 	@ConditionalOnBean(JdbcFencingGuard.class)
 	@ConditionalOnMissingBean(value = FencingGuard.class, name = "distributedLockJdbcFencingGuard",
 			ignored = { JdbcFencingGuard.class, RedisFencingGuard.class, R2dbcFencingGuard.class },

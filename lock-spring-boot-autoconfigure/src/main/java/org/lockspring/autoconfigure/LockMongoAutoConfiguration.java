@@ -23,7 +23,7 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
  */
 @AutoConfiguration(after = { LockFencingAutoConfiguration.class, LockHttpAutoConfiguration.class })
 @ConditionalOnClass(value = MongoDatabaseFactory.class, name = "com.mongodb.client.MongoClient")
-@ConditionalOnBooleanProperty("lock.fencing.mongodb.enabled")
+@ConditionalOnSwitch(name = "lock.fencing.mongodb.enabled")
 @ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LockProperties.class)
 public final class LockMongoAutoConfiguration implements AopInfrastructureBean {

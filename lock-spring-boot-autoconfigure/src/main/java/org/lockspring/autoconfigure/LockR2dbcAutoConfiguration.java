@@ -66,7 +66,8 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	@ConditionalOnBooleanProperty(name = { "lock.enabled", "lock.fencing.r2dbc.enabled" }, matchIfMissing = true)
+	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
 	SmartInitializingSingleton distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
 			ObjectProvider<LockDefinitionValidator> definitions) {
 		return () -> definitions.ifAvailable((locked) -> {
@@ -124,7 +125,8 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnSingleCandidate(ConnectionFactory.class)
-	@ConditionalOnBooleanProperty(name = { "lock.enabled", "lock.fencing.r2dbc.enabled" }, matchIfMissing = true)
+	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
 	@Import({ TransactionManagerReplacement.class, LockTablesConfiguration.class })
 	static class Guarded implements AopInfrastructureBean {
 

@@ -10,7 +10,6 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -30,7 +29,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnExpression(LockBackendType.IN_TRANSACTIONS)
 @ConditionalOnBean(TransactionFence.class)
 @Conditional(OnGuardedDataSource.class)
-@ConditionalOnBooleanProperty(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
+@ConditionalOnSwitch(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)
 @Import(JdbcTablesConfiguration.class)
 @ConditionalOnMissingBean(value = FencingGuard.class, ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class },
 		ignoredType = "org.lockspring.mongodb.MongoFencingGuard")

@@ -10,6 +10,8 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -275,6 +277,13 @@ class LockFencingAutoConfigurationTests {
 						"lock.fencing.jdbc.continue-on-error=false")
 				.run((context) -> assertFenced(context));
 		}
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "true, 1", "yes, 1", "ON, 1", "1, 1", "'', 1", "false, 0", "no, 0", "0, 0" })
+	void guardIsOffOnlyIfThePropertyIsFalse(String value, int guards) {
+		this.contextRunner.withPropertyValues("lock.fencing.jdbc.enabled=" + value)
+			.run((context) -> assertThat(context.getBeansOfType(JdbcFencingGuard.class)).hasSize(guards));
 	}
 
 	@Test

@@ -1,0 +1,23 @@
+package org.lockspring.autoconfigure;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+import org.springframework.context.annotation.Conditional;
+
+/**
+ * Matches if a property is true in any spelling that Spring Boot binds. Spring Boot's own
+ * conditions compare the raw text, so {@code yes} would silently turn a guard off.
+ */
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ ElementType.TYPE, ElementType.METHOD })
+@Conditional(OnSwitchCondition.class)
+@interface ConditionalOnSwitch {
+
+	String name();
+
+	boolean matchIfMissing() default false;
+
+}
