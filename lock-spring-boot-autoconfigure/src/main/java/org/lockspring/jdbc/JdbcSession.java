@@ -30,6 +30,7 @@ import org.lockspring.sql.TransactionSession;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
@@ -232,7 +233,8 @@ final class JdbcSession implements TransactionSession {
 				(usual instanceof ConcurrencyFailureException) ? usual : new CannotAcquireLockException(message, ex);
 			case DUPLICATE_KEY -> new DuplicateKeyException(message, ex);
 			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error);
-			case OUT_OF_RANGE, ABORTED, OTHER ->
+			case OUT_OF_RANGE -> new DataIntegrityViolationException(message, ex);
+			case ABORTED, OTHER ->
 				(usual instanceof BadSqlGrammarException) ? new UnusableTableException(task, sql, ex, error) : usual;
 		};
 	}

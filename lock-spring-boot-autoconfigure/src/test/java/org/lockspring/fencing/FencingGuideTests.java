@@ -17,13 +17,15 @@ import jakarta.persistence.Id;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.mongodb.FencedDocuments;
 import org.lockspring.redis.RedisFencingGuard;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
-
+import org.lockspring.transaction.LockedTransactionTemplate;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -37,6 +39,7 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -81,6 +84,27 @@ class FencingGuideTests {
 		assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(() -> this.shop.withdraw(1, 3));
 		assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(() -> this.shop.deposit(1, 3));
 		assertThat(this.jdbc.queryForObject("SELECT balance FROM account", Long.class)).isEqualTo(12);
+	}
+
+	@Test
+	void templateRunsOneFencedTransaction(@Autowired LockTemplate lockTemplate,
+			@Autowired PlatformTransactionManager transactionManager) {
+		this.jdbc.update("INSERT INTO account (id, balance) VALUES (2, 10)");
+		withdraw(lockTemplate, transactionManager, this.jdbc, 2, 3);
+		assertThat(this.jdbc.queryForObject("SELECT balance FROM account WHERE id = 2", Long.class)).isEqualTo(7);
+		assertThat(this.jdbc.update("DELETE FROM lock_fence WHERE resource LIKE '%{account:2}'")).isEqualTo(1);
+		this.jdbc.update("DELETE FROM account WHERE id = 2");
+	}
+
+	private static void withdraw(LockTemplate lockTemplate, PlatformTransactionManager transactionManager,
+			JdbcTemplate jdbc, long id, long amount) {
+		LockedTransactionTemplate locked = new LockedTransactionTemplate(lockTemplate, transactionManager);
+
+		LockRequest request = LockRequest.of("account:" + id).withMode(LockMode.CORRECTNESS);
+		locked.execute(request, (status) -> {
+			Long balance = jdbc.queryForObject("SELECT balance FROM account WHERE id = ?", Long.class, id);
+			return jdbc.update("UPDATE account SET balance = ? WHERE id = ?", balance - amount, id);
+		});
 	}
 
 	@Test

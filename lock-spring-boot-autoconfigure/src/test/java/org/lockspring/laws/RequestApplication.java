@@ -73,7 +73,8 @@ final class RequestApplication implements AutoCloseable {
 	private Object withConflicts(Object target, Class<?> type) {
 		ProxyFactory proxy = new ProxyFactory(type, (MethodInterceptor) (call) -> {
 			if (call.getMethod().getName().equals("prepareStatement")
-					&& call.getArguments()[0].toString().contains("INTO lock_")
+					&& call.getArguments()[0].toString()
+						.matches("(?s).*(INTO lock_|FROM lock_entry.* FOR (NO KEY )?UPDATE).*")
 					&& !call.getArguments()[0].toString().contains("lock_fence")
 					&& TransactionSynchronizationManager.isActualTransactionActive()
 					&& this.conflict.getAndSet(false)) {
