@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -44,6 +45,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 
 	private final SingletonSupplier<List<CallerContext>> contexts;
 
+	private final SingletonSupplier<Optional<TransactionAttributeSource>> declarations;
+
 	/**
 	 * Create an instance.
 	 * @param purpose what the transactions are for, a clause for exception messages
@@ -54,14 +57,14 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		this.purpose = purpose;
 		setBeanFactory(beanFactory);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
+		this.declarations = SingletonSupplier.of(() -> Optional
+			.ofNullable(beanFactory.getBeanProvider(TransactionAttributeSource.class).getIfAvailable()));
 		setTransactionAttributeSource((method, type) -> attribute(new Call(method, Objects.requireNonNull(type)),
 				OpenTransaction.hasCompleted(dataSource)));
 	}
 
 	private EarlyTransaction attribute(Call call, boolean afterCompletion) {
-		TransactionAttributeSource source = Objects.requireNonNull(getBeanFactory())
-			.getBeanProvider(TransactionAttributeSource.class)
-			.getIfAvailable();
+		TransactionAttributeSource source = this.declarations.obtain().orElse(null);
 		TransactionAttribute declared = (source != null) ? source.getTransactionAttribute(call.method(), call.type())
 				: null;
 		// All callbacks share one method, but an inner one is another call
