@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What MySQL and MariaDB have in common. No statement depends on {@code sql_mode}, or
+ * The common part of MySQL and MariaDB. No statement depends on {@code sql_mode}, or
  * changes {@code LAST_INSERT_ID()}, which belongs to the application.
  * <p>
  * No wait in a transaction of the application ends with {@code innodb_lock_wait_timeout}:

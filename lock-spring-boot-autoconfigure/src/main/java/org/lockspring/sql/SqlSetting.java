@@ -19,7 +19,7 @@ public enum SqlSetting {
 	REPLICATION;
 
 	/**
-	 * What a server says about a setting.
+	 * The state of a setting on one server.
 	 *
 	 * @param holds whether it is safe; {@code null} if that is not known
 	 * @param evidence the names and values; may be empty

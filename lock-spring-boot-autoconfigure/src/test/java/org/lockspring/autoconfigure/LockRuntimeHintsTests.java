@@ -5,15 +5,16 @@ import java.util.List;
 
 import org.junit.jupiter.api.Test;
 import org.lockspring.annotation.DistributedLock;
-
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.annotation.ReflectiveRuntimeHintsRegistrar;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.core.io.support.SpringFactoriesLoader;
+import org.springframework.data.redis.connection.RedisConnection;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.proxies;
 import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.reflection;
 import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.resource;
 
@@ -34,6 +35,12 @@ class LockRuntimeHintsTests {
 		assertThat(scripts).isNotEmpty()
 			.allMatch(
 					(script) -> resource().forResource("org/lockspring/jdbc/" + script.getFilename()).test(this.hints));
+	}
+
+	@Test
+	void proxyOfJedisSubscriptionsIsIncluded() {
+		new LockRuntimeHints().registerHints(this.hints, getClass().getClassLoader());
+		assertThat(proxies().forInterfaces(RedisConnection.class)).accepts(this.hints);
 	}
 
 	@Test
