@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -45,6 +46,8 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 
 	private final Duration interval;
 
+	private final LockMistakes mistakes;
+
 	private final Set<LockMode> modes = ConcurrentHashMap.newKeySet();
 
 	private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, (task) -> {
@@ -64,6 +67,20 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	 */
 	public LockAssumptions(LockBackends backends, Supplier<List<Source>> others, UnmetAssumptions reaction,
 			Duration interval) {
+		this(backends, others, reaction, interval, new LockMistakes(OnMistake.WARN));
+	}
+
+	/**
+	 * Create an instance that also lists mistakes.
+	 * @param backends as in the other constructor
+	 * @param others as in the other constructor
+	 * @param reaction as in the other constructor; does not apply to mistakes
+	 * @param interval as in the other constructor
+	 * @param mistakes the mistakes in definitions and properties
+	 */
+	public LockAssumptions(LockBackends backends, Supplier<List<Source>> others, UnmetAssumptions reaction,
+			Duration interval, LockMistakes mistakes) {
+		this.mistakes = mistakes;
 		this.backends = backends;
 		this.others = others;
 		this.reaction = reaction;
@@ -126,11 +143,12 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	}
 
 	/**
-	 * Return the results of the latest check.
-	 * @return the assumptions, in the order of the stores; empty before the first check
+	 * Return the {@linkplain LockMistakes mistakes}, and the results of the latest check.
+	 * @return the mistakes, and after the first check the assumptions, in the order of
+	 * the stores
 	 */
 	public List<Result> latest() {
-		return this.results;
+		return Stream.concat(this.mistakes.list().stream(), this.results.stream()).toList();
 	}
 
 	/**

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.CallLimits;
@@ -128,10 +129,16 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	@ConditionalOnMissingBean
+	LockMistakes distributedLockMistakes(LockProperties properties) {
+		return new LockMistakes(properties.onMistake());
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
 	LockAssumptions distributedLockAssumptions(LockBackends backends, ObjectProvider<LockAssumptions.Source> others,
-			LockProperties properties) {
+			LockProperties properties, LockMistakes mistakes) {
 		return new LockAssumptions(backends, () -> others.orderedStream().toList(),
-				properties.correctness().unmetAssumptions(), properties.assumptions().interval());
+				properties.correctness().unmetAssumptions(), properties.assumptions().interval(), mistakes);
 	}
 
 	@Bean

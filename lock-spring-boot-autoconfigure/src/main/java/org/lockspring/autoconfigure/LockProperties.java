@@ -8,6 +8,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.annotation.DistributedLockBeanPostProcessor;
 import org.lockspring.annotation.SelfInvocation;
+import org.lockspring.assumption.OnMistake;
 import org.lockspring.assumption.UnmetAssumptions;
 import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
@@ -53,6 +54,8 @@ import org.springframework.util.StringUtils;
  * @param zookeeper Settings of the backend 'zookeeper'.
  * @param shedlock Settings of the locks for ShedLock.
  * @param limits Limits of one call.
+ * @param onMistake What happens when a definition or a property is valid, but does not
+ * protect what its author expects.
  * @since 0.1.0
  */
 @ConfigurationProperties("lock")
@@ -63,7 +66,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 		@DefaultValue Assumptions assumptions, @DefaultValue Annotation annotation, @DefaultValue Fencing fencing,
 		@DefaultValue Once once, @DefaultValue Redis redis, @DefaultValue Redlock redlock, @DefaultValue Jdbc jdbc,
 		@DefaultValue Etcd etcd, @DefaultValue ZooKeeper zookeeper, @DefaultValue ShedLock shedlock,
-		@DefaultValue Limits limits) implements AopInfrastructureBean {
+		@DefaultValue Limits limits, @DefaultValue("warn") OnMistake onMistake) implements AopInfrastructureBean {
 
 	/** Create the properties. */
 	@ConstructorBinding
@@ -84,7 +87,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	}
 
 	/**
-	 * Create the properties, with the default limits.
+	 * Create the properties, with the default limits and reaction to mistakes.
 	 * @deprecated in favor of the canonical constructor
 	 */
 	@Deprecated(since = "0.1.0")
@@ -94,7 +97,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 			Redis redis, Redlock redlock, Jdbc jdbc, Etcd etcd, ZooKeeper zookeeper, ShedLock shedlock) {
 		this(enabled, namespace, instanceName, ttl, waitTime, onLoss, renewal, handOver, efficiency, correctness,
 				assumptions, annotation, fencing, once, redis, redlock, jdbc, etcd, zookeeper, shedlock,
-				defaults(Limits.class));
+				defaults(Limits.class), OnMistake.WARN);
 	}
 
 	private static <T> T defaults(Class<T> type) {

@@ -1,0 +1,21 @@
+package org.lockspring.assumption;
+
+/**
+ * What happens when a definition or a property is valid, but does not protect what its
+ * author expects.
+ *
+ * @since 0.1.0
+ */
+public enum OnMistake {
+
+	/**
+	 * The library logs one WARN, and lists the mistake with the assumptions.
+	 */
+	WARN,
+
+	/**
+	 * The application does not start. A mistake that only a call reveals fails that call.
+	 */
+	FAIL
+
+}

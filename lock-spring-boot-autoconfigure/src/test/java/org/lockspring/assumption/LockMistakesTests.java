@@ -1,0 +1,60 @@
+package org.lockspring.assumption;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+@ExtendWith(OutputCaptureExtension.class)
+class LockMistakesTests {
+
+	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+		.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class))
+		.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory");
+
+	@Test
+	void mistakeIsLoggedOnceAndListedWithTheAssumptions(CapturedOutput output) {
+		this.runner.withPropertyValues("lock.correctness.unmet-assumptions=fail").run((context) -> {
+			LockMistakes mistakes = LockMistakes.of(context);
+			mistakes.report("Orders#ship key", "it is a constant", "Write #id");
+			mistakes.report("Orders#ship key", "it is a constant", "Write #id");
+			assertThat(output.getAll()).containsOnlyOnce("Orders#ship key: it is a constant. Write #id");
+			LockAssumptions assumptions = context.getBean(LockAssumptions.class);
+			assertThat(assumptions.latest()).singleElement().satisfies((entry) -> {
+				assertThat(entry.statement()).isEqualTo("Orders#ship key: it is a constant");
+				assertThat(entry.remedy()).isEqualTo("Write #id");
+			});
+			assertThat(assumptions.unmet()).as("what degrades the health").isEmpty();
+		});
+	}
+
+	@Test
+	void propertyTurnsEveryReportIntoAFailure() {
+		this.runner.withPropertyValues("lock.on-mistake=fail").run((context) -> {
+			for (int call = 0; call < 2; call++) {
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> LockMistakes.of(context).report("lock.ttl", "it has no unit", "Write 30s"))
+					.withMessage("lock.ttl: it has no unit. Write 30s");
+			}
+		});
+	}
+
+	@Test
+	void numberOfRememberedMistakesIsBounded() {
+		LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
+		for (int i = 0; i < 1100; i++) {
+			String subject = "key " + i;
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
+				.isThrownBy(() -> mistakes.report(subject, "it is wrong", "Correct it"));
+		}
+		assertThat(mistakes.list()).hasSize(1000);
+	}
+
+}
