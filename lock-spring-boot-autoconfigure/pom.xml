@@ -350,6 +350,11 @@
 			<artifactId>spring-retry</artifactId>
 			<scope>test</scope>
 		</dependency>
+		<dependency>
+			<groupId>org.springframework.batch</groupId>
+			<artifactId>spring-batch-core</artifactId>
+			<scope>test</scope>
+		</dependency>
 	</dependencies>
 
 	<build>
@@ -479,6 +484,8 @@
 										<excludes>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
+											<!-- An attribute with a default -->
+											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
 										</excludes>
 									</parameter>
 								</configuration>
@@ -513,6 +520,7 @@
 											<exclude>org.lockspring.redis.SignalConnection*</exclude>
 											<!-- Additions that japicmp mistakes for breaks: a class, and attributes with defaults -->
 											<exclude>org.lockspring.leader.LeaderElection</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#once()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#permits()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#repeatFailed()</exclude>

@@ -120,7 +120,8 @@ public @interface DistributedLock {
 	 * together: {@code forever}, a duration in whole seconds such as {@code 1d}, or a
 	 * cron expression, each tick of which begins a period. Periods of a duration count
 	 * from 1970 in UTC. A cron expression has the time zone of {@code @Scheduled} on the
-	 * same method, or else that of the JVM.
+	 * same method, or else that of the JVM. {@code -} disables the method: it is skipped
+	 * with SKIP, and otherwise throws an exception.
 	 * <p>
 	 * The transaction of the method also remembers that the work is done, so that exactly
 	 * one run commits. A run that fails or crashes is repeated by the next caller.
@@ -129,8 +130,11 @@ public @interface DistributedLock {
 	 * skips it while another caller still does the work, which may fail. Use it only if
 	 * somebody calls again, as a scheduler does.
 	 * <p>
-	 * The database's clock determines the period. A call that is less than a minute (and
-	 * a quarter of the period) early belongs to the next period, because clocks differ.
+	 * The database's clock determines the period, which the method finds in
+	 * {@link org.lockspring.once.CurrentRun}. Work never begins before its tick. Clocks
+	 * differ, so a call that comes shortly before a tick waits for it, a minute at most.
+	 * After a change of the schedule, an earlier run counts for one of the new periods:
+	 * that of the same calendar day or month.
 	 * <p>
 	 * Requires {@code mode = CORRECTNESS}, a database, and a method that returns when its
 	 * work has ended. Not available for several locks of one method.
@@ -146,6 +150,15 @@ public @interface DistributedLock {
 	 * @return whether to repeat it, by default {@code true}
 	 */
 	boolean repeatFailed() default true;
+
+	/**
+	 * Whether new work that is done {@link #once} in each period begins with the next
+	 * tick. Otherwise, the first call does the work of the current period, although its
+	 * tick was before the deployment. The database remembers when an instance with this
+	 * key has first started. Has no effect on a key that has runs already.
+	 * @return whether to leave out the first period, by default {@code false}
+	 */
+	boolean fromNextTick() default false;
 
 	/**
 	 * Holds several {@link DistributedLock}s of one method or type.

@@ -33,8 +33,6 @@ import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.leader.LeaderElection;
-import org.lockspring.once.LockRuns;
-import org.lockspring.once.RunPeriods;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
@@ -67,7 +65,7 @@ final class LockInterceptor implements MethodInterceptor {
 
 	private final Map<String, LeaderElection> elections = new ConcurrentHashMap<>();
 
-	private final Supplier<LockRuns> runs;
+	private final OnceCalls once;
 
 	private final Supplier<SenderLocks> senders;
 
@@ -78,7 +76,7 @@ final class LockInterceptor implements MethodInterceptor {
 		this.reactive = SingletonSupplier.of(() -> new ReactiveLocking(beanFactory.getBean(ReactiveLockTemplate.class),
 				beanFactory.getBeanProvider(ReactiveSenderLocks.class)));
 		this.candidates = beanFactory.getBeanProvider(LeaderElection.class);
-		this.runs = SingletonSupplier.of(() -> beanFactory.getBean(LockRuns.class));
+		this.once = new OnceCalls(beanFactory);
 		this.senders = SingletonSupplier.of(() -> beanFactory.getBean(SenderLocks.class));
 	}
 
@@ -155,7 +153,6 @@ final class LockInterceptor implements MethodInterceptor {
 	 */
 	private @Nullable Object runOnce(LockedMethod method, MethodInvocation invocation, PlannedLock lock,
 			LockLease lease, AtomicReference<@Nullable LockRun> found) throws Throwable {
-		RunPeriods periods = Objects.requireNonNull(lock.once());
 		Call<@Nullable Object> work = new Call<>(method) {
 
 			@Override
@@ -170,8 +167,7 @@ final class LockInterceptor implements MethodInterceptor {
 			found.set(run);
 			return method.skipped();
 		};
-		return lock.repeatFailed() ? this.runs.get().execute(lease, periods, work, done)
-				: this.runs.get().executeAtMostOnce(lease, periods, work, done);
+		return this.once.execute(method, lock, lease, work, done);
 	}
 
 	/**
@@ -179,7 +175,8 @@ final class LockInterceptor implements MethodInterceptor {
 	 * between the lock and its beginning.
 	 */
 	private boolean isOneTransaction(LockedMethod method, MethodInvocation invocation) {
-		if (method.isOnce() && method.locks().get(0).repeatFailed()) {
+		PlannedOnce planned = method.isOnce() ? method.locks().get(0).once() : null;
+		if (planned != null && planned.job() != null && planned.job().repeatFailed()) {
 			return true; // the library begins the transaction
 		}
 		if (method.completion() == LockedMethod.Completion.RETURN && method.hasTokens()
@@ -204,6 +201,9 @@ final class LockInterceptor implements MethodInterceptor {
 			return invocation.proceed();
 		}
 		PlannedLock first = locks.get(0);
+		if (!this.once.admit(method, first)) {
+			return method.skipped();
+		}
 		List<LockRequest> requests = PlannedLock.requests(locks);
 		AtomicBoolean begun = new AtomicBoolean();
 		AtomicReference<@Nullable LockRun> done = new AtomicReference<>();

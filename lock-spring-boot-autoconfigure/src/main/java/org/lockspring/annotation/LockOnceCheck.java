@@ -1,20 +1,34 @@
 package org.lockspring.annotation;
 
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.once.LockRuns;
+import org.lockspring.once.OnceJob;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
  * Stops the application at startup if it cannot ensure that the work of a method is done
- * once. Begins to report missed runs of scheduled methods.
+ * once, and reports what would let work be skipped or repeated. Begins to report missed
+ * runs of scheduled methods.
  */
 final class LockOnceCheck {
+
+	/** In a duration, the case of a unit does not matter. */
+	private static final Pattern MONTHS = Pattern.compile("\\d+M");
 
 	private static final Log logger = LogFactory.getLog(LockOnceCheck.class);
 
@@ -22,15 +36,22 @@ final class LockOnceCheck {
 	}
 
 	static void check(BeanFactory beanFactory, Stream<LockedMethod> methods) {
-		methods.filter(LockedMethod::isOnce).forEach((method) -> {
+		LockMistakes mistakes = LockMistakes.of(beanFactory);
+		Map<String, LockedMethod> byKey = new HashMap<>();
+		methods.filter(LockedMethod::isOnce).sorted(Comparator.comparing(LockedMethod::toString)).forEach((method) -> {
 			PlannedLock lock = method.locks().get(0);
+			PlannedOnce once = Objects.requireNonNull(lock.once());
+			OnceJob job = once.job();
+			if (job == null) {
+				return;
+			}
 			LockRuns runs = beanFactory.getBeanProvider(LockRuns.class).getIfAvailable();
 			if (runs == null) {
 				throw method.refuse("its work is done once ('once'), and there is no database that remembers this",
 						"Add spring-boot-starter-jdbc and spring.datasource.*. Of several DataSource beans, mark one as "
 								+ "@Primary, or name it in lock.fencing.jdbc.data-source");
 			}
-			if (lock.repeatFailed()) {
+			if (job.repeatFailed()) {
 				runs.validate(method.method(), method.type());
 			}
 			else if (beanFactory.getBean(LockBackends.class).transactions() != null) {
@@ -39,17 +60,83 @@ final class LockOnceCheck {
 								+ "transaction begins, but that transaction has the lock (lock.correctness.backend)",
 						"Set the property to another backend than 'transaction', or remove repeatFailed = false");
 			}
-			requireTable(method, runs);
-			if (lock.once() != null && lock.once().isScheduled() && lock.key().expression() == null) {
-				runs.watch(lock.request().key(), lock.once());
+			checkUnit(method, once.text(), mistakes);
+			checkSharedKey(method, job, byKey, mistakes);
+			if (requireTable(method, runs)) {
+				checkNamespace(method, formerNamespaces(runs, job), mistakes);
+			}
+			runs.declare(job);
+			if (job.periods().isScheduled() && lock.key().expression() == null) {
+				runs.watch(lock.request().key(), job);
 			}
 		});
 	}
 
-	/** A database that does not respond does not stop the application. */
-	private static void requireTable(LockedMethod method, LockRuns runs) {
+	private static void checkUnit(LockedMethod method, String text, LockMistakes mistakes) {
+		if (MONTHS.matcher(text).matches()) {
+			String number = text.substring(0, text.length() - 1);
+			mistakes.report(method + " once",
+					"\"%s\" means minutes and not months, so the work is done again after %s min".formatted(text,
+							number),
+					"For months, write a cron expression such as \"@monthly\". For minutes, write \"%sm\""
+						.formatted(number));
+		}
+	}
+
+	/** Runs are remembered by key, and not by method. */
+	private static void checkSharedKey(LockedMethod method, OnceJob job, Map<String, LockedMethod> byKey,
+			LockMistakes mistakes) {
+		LockKeyExpression key = method.locks().get(0).key();
+		// Without a constant part, other expressions are likely to have other values
+		LockedMethod other = byKey.putIfAbsent(job.name().equals("{}") ? key.name() : job.name(), method);
+		// Overloads are one piece of work, and #root tells methods or classes apart
+		if (other != null && !key.text().contains("#root")
+				&& !(other.type() == method.type() && other.method().getName().equals(method.method().getName())
+						&& Objects.equals(onceText(other), onceText(method)))) {
+			mistakes.report(method + " key",
+					"%s has the same key '%s', and both are done once, so that a run of one can let the other be skipped"
+						.formatted(other, key.name()),
+					("Give one of them a key of its own, such as \"%s:%s\"; its earlier runs then no longer count. If "
+							+ "both do the same work, keep the annotation on one method, and call that from the other")
+						.formatted(method.method().getName(), key.text().contains("#{") || key.expression() == null
+								? key.text() : "#{" + key.text() + "}"));
+		}
+	}
+
+	private static String onceText(LockedMethod method) {
+		return Objects.requireNonNull(method.locks().get(0).once()).text();
+	}
+
+	private static List<String> formerNamespaces(LockRuns runs, OnceJob job) {
+		try {
+			return runs.formerNamespaces(job);
+		}
+		catch (LockUnavailableException ex) {
+			logger.debug("The runs of other namespaces cannot be read", ex);
+			return List.of();
+		}
+	}
+
+	private static void checkNamespace(LockedMethod method, List<String> former, LockMistakes mistakes) {
+		if (!former.isEmpty()) {
+			String names = former.stream().map(LockRequest::describe).collect(Collectors.joining(", "));
+			mistakes.report(method.toString(),
+					("its runs are remembered under the namespace %s, and none under that of this application "
+							+ "(lock.namespace, by default spring.application.name), so that work that is done runs again")
+						.formatted(names),
+					("If the application was renamed, set lock.namespace to %s. If the runs are those of another "
+							+ "application, add its namespace to lock.once.other-namespaces")
+						.formatted(LockRequest.describe(former.get(0))));
+		}
+	}
+
+	/**
+	 * Return whether the database responds. The application also starts without it.
+	 */
+	private static boolean requireTable(LockedMethod method, LockRuns runs) {
 		try {
 			runs.list(0);
+			return true;
 		}
 		catch (InvalidLockDefinitionException ex) {
 			throw ex;
@@ -60,6 +147,7 @@ final class LockOnceCheck {
 						String.valueOf(ex.getMessage()));
 			}
 			logger.debug("The database of the table lock_run does not respond", ex);
+			return false;
 		}
 	}
 

@@ -2,7 +2,6 @@ package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -12,17 +11,13 @@ import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockSettings;
-import org.lockspring.once.RunPeriods;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
-import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -91,8 +86,8 @@ final class LockedMethods {
 		request = with(request, request::withMinHold, subject + " minHold", annotation.minHold(),
 				"0s to the ttl (the property lock.ttl by default)");
 		return new PlannedLock(expression, request, annotation.onBusy(), leader(declaration.getMetaSource()),
-				once(resolve(subject + " once", annotation.once()), annotation.mode(), method, subject + " once"),
-				annotation.repeatFailed());
+				PlannedOnce.of(resolve(subject + " once", annotation.once()), annotation, expression, method,
+						(zone) -> resolve(subject + " once", zone)));
 	}
 
 	private static LockRequest withPermits(LockRequest request, String subject, int permits) {
@@ -107,35 +102,6 @@ final class LockedMethods {
 
 	private static @Nullable LeaderOnly leader(@Nullable MergedAnnotation<?> source) {
 		return (source != null && source.synthesize() instanceof LeaderOnly leader) ? leader : null;
-	}
-
-	private @Nullable RunPeriods once(String text, LockMode mode, Method method, String subject) {
-		if (!StringUtils.hasText(text)) {
-			return null;
-		}
-		if (mode != LockMode.CORRECTNESS) {
-			throw new InvalidLockDefinitionException(subject,
-					"only the mode CORRECTNESS can ensure that the work is committed once",
-					"Add mode = LockMode.CORRECTNESS");
-		}
-		// The scheduler uses this zone too
-		ZoneId zone = MergedAnnotations.from(method)
-			.stream(Scheduled.class)
-			.map((scheduled) -> resolve(subject, scheduled.getString("zone")))
-			.filter(StringUtils::hasText)
-			.findFirst()
-			.map((name) -> StringUtils.parseTimeZoneString(name).toZoneId())
-			.orElseGet(ZoneId::systemDefault);
-		try {
-			return RunPeriods.parse(text.strip(), zone);
-		}
-		catch (IllegalArgumentException | ArithmeticException ex) {
-			throw new InvalidLockDefinitionException(subject,
-					"\"%s\" cannot be used: %s".formatted(text, ex.getMessage()),
-					"Write \"forever\", a duration in whole seconds such as \"1d\", or a cron expression such as "
-							+ "\"0 0 6 * * *\"",
-					ex);
-		}
 	}
 
 	/** Return a request with the duration of an attribute, unless that is empty. */

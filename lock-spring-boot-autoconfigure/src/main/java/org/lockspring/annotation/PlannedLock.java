@@ -6,7 +6,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.once.RunPeriods;
 
 /**
  * One lock of a method. It is prepared once, and only a key that depends on the call is
@@ -18,12 +17,11 @@ import org.lockspring.once.RunPeriods;
  * @param onBusy the reaction to a busy lock, and to work that is done already
  * @param leader the annotation if only the leader may run the method, and the key is the
  * name of its election; {@code null} for an ordinary lock
- * @param once the periods in which the work is done once; {@code null} if it is done
- * whenever the lock is free
- * @param repeatFailed whether work that is done once is repeated after a failure
+ * @param once how the work is done once; {@code null} if it is done whenever the lock is
+ * free
  */
 record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @Nullable LeaderOnly leader,
-		@Nullable RunPeriods once, boolean repeatFailed) {
+		@Nullable PlannedOnce once) {
 
 	/**
 	 * All callers acquire locks in this order, so that they cannot block each other. Of
@@ -44,7 +42,7 @@ record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @N
 	}
 
 	private PlannedLock with(LockRequest request) {
-		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once, this.repeatFailed);
+		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once);
 	}
 
 	static List<LockRequest> requests(List<PlannedLock> locks) {

@@ -1,5 +1,7 @@
 package org.lockspring.autoconfigure;
 
+import java.util.Set;
+
 import org.lockspring.backend.RunStore;
 import org.lockspring.core.LockSettings;
 import org.lockspring.jdbc.JdbcRunStore;
@@ -11,6 +13,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
@@ -28,7 +31,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
 @Conditional(OnGuardedDataSource.class)
-@EnableConfigurationProperties(LockRunConfiguration.SchemaProperties.class)
+@EnableConfigurationProperties({ LockRunConfiguration.SchemaProperties.class,
+		LockRunConfiguration.SharingProperties.class })
 @Import({ DatabaseInitializationDependencyConfigurer.class, EarlyTransactionConfiguration.class,
 		JdbcTablesConfiguration.class })
 class LockRunConfiguration implements AopInfrastructureBean {
@@ -49,8 +53,20 @@ class LockRunConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	@ConditionalOnMissingBean
-	LockRuns distributedLockRuns(RunStore store, LockSettings settings) {
-		return new LockRuns(store, settings);
+	LockRuns distributedLockRuns(RunStore store, LockSettings settings, SharingProperties sharing) {
+		return new LockRuns(store, settings, sharing.otherNamespaces());
+	}
+
+	/**
+	 * Properties of a table that several applications use.
+	 *
+	 * @param otherNamespaces Namespaces of other applications that use the same table and
+	 * the same keys. Their runs are not reported as those of a former name of this
+	 * application.
+	 */
+	@ConfigurationProperties("lock.once")
+	record SharingProperties(@DefaultValue Set<String> otherNamespaces) implements AopInfrastructureBean {
+
 	}
 
 	/** Properties of the script that creates the table. */

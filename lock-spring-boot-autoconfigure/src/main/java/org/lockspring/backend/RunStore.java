@@ -1,8 +1,10 @@
 package org.lockspring.backend;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
@@ -40,6 +42,71 @@ public interface RunStore {
 	 */
 	<T extends @Nullable Object> T execute(TransactionLocks.Call call, LockRun run, TransactionLocks.Section<T> work,
 			Function<LockRun, T> done) throws Throwable;
+
+	/**
+	 * Run the work of a period, as the other method does. Instances with different
+	 * schedules name the same period differently, so the primary key does not exclude
+	 * them. A store should therefore ask for a rival while it keeps all other runs with
+	 * this name waiting. The default asks before the transaction begins, and forgets the
+	 * offset.
+	 * @param call the method that declares the transaction
+	 * @param run the run that begins now
+	 * @param rival reads this store, and returns a run that counts for the same period,
+	 * or {@code null}
+	 * @param work does the work, and joins the transaction. It gets no tokens
+	 * @param done returns the result if another run has done the work
+	 * @param <T> the type of the result
+	 * @return the result
+	 * @throws Throwable the exception of the work or of the transaction
+	 */
+	default <T extends @Nullable Object> T execute(TransactionLocks.Call call, StoredRun run,
+			Supplier<@Nullable LockRun> rival, TransactionLocks.Section<T> work, Function<LockRun, T> done)
+			throws Throwable {
+		LockRun other = rival.get();
+		return (other != null) ? done.apply(other) : execute(call, run.run(), work, done);
+	}
+
+	/**
+	 * Remember the run of a period at once, outside of transactions.
+	 * @param run a run
+	 * @param rival as for {@code execute}
+	 * @return the run that counts for the same period instead; {@code null} if there was
+	 * none
+	 * @throws InvalidLockDefinitionException if the caller has an open transaction
+	 */
+	default @Nullable LockRun add(StoredRun run, Supplier<@Nullable LockRun> rival) {
+		LockRun other = rival.get();
+		return (other != null) ? other : add(run.run());
+	}
+
+	/**
+	 * Return the runs that keep others out of the latest periods of one name. These are
+	 * neither the failures that are repeated, nor the runs of {@code forever}.
+	 * @param name the name
+	 * @param before the time before which the periods begin
+	 * @param limit the maximum number of runs
+	 * @return the runs, that of the latest period first
+	 */
+	default List<StoredRun> latestPeriods(String name, Instant before, int limit) {
+		// A period has one failure at most
+		return latest(name, 2 * limit).stream()
+			.filter((run) -> run.periodEnd() != null && run.outcome() != LockRun.Outcome.FAILED)
+			.map((run) -> new StoredRun(run, null))
+			.filter((run) -> run.begin().isBefore(before))
+			.sorted(Comparator.comparing(StoredRun::begin).reversed())
+			.limit(limit)
+			.toList();
+	}
+
+	/**
+	 * Return the first name that has a run, in the order of the UTF-8 bytes. The default
+	 * finds none, so that the renaming of an application is not noticed.
+	 * @param from the smallest name to consider, not empty
+	 * @return the name, of any namespace; {@code null} if there is none
+	 */
+	default @Nullable String firstName(String from) {
+		return null;
+	}
 
 	/**
 	 * Remember a run at once, outside of transactions.

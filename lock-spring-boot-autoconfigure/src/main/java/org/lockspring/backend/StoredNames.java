@@ -65,6 +65,24 @@ public final class StoredNames {
 	}
 
 	/**
+	 * Return names for what a {@link RunStore} remembers about a whole job.
+	 * @param namespace the namespace
+	 * @return names that differ from those of all locks
+	 */
+	public static StoredNames ofJobs(String namespace) {
+		return new StoredNames(namespace, "job:");
+	}
+
+	/**
+	 * Return the namespace of a name.
+	 * @param name a name of any namespace
+	 * @return the namespace; its hash if it was too long for the name
+	 */
+	public static String namespace(String name) {
+		return unescape(name.substring(0, name.indexOf(':')));
+	}
+
+	/**
 	 * Return the name of a lock.
 	 * @param key the key of the lock
 	 * @return a name of 256 bytes at most
@@ -88,12 +106,25 @@ public final class StoredNames {
 	}
 
 	/**
+	 * Return what the names of some keys begin with, unless they are hashed.
+	 * @param start what the keys begin with
+	 * @return the beginning of their names
+	 */
+	public String prefix(String start) {
+		return this.prefix + escape(start);
+	}
+
+	/**
 	 * Return the key of a lock.
 	 * @param name the name of the lock
 	 * @return the key; if it was too long for the name, its start and its hash
 	 */
 	public String key(String name) {
-		return ESCAPED.matcher(name.substring(this.prefix.length(), name.length() - 1)).replaceAll((found) -> {
+		return unescape(name.substring(this.prefix.length(), name.length() - 1));
+	}
+
+	private static String unescape(String part) {
+		return ESCAPED.matcher(part).replaceAll((found) -> {
 			String digits = (found.group(1) != null) ? found.group(1) : found.group(2);
 			return Matcher.quoteReplacement(Character.toString(Integer.parseInt(digits, 16)));
 		});

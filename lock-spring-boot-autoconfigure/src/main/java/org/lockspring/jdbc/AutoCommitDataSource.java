@@ -69,6 +69,25 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 		return call(statements, LockFailure::isConcurrent);
 	}
 
+	/** As {@link #call}, but in one transaction of their own. */
+	<T> T callTogether(Function<JdbcSession, T> statements) {
+		return call((session) -> session.withConnection((connection) -> {
+			connection.setAutoCommit(false);
+			try {
+				T result = statements.apply(session);
+				connection.commit();
+				return result;
+			}
+			catch (RuntimeException | SQLException ex) {
+				connection.rollback();
+				throw ex;
+			}
+			finally {
+				connection.setAutoCommit(true);
+			}
+		}));
+	}
+
 	/** As {@link #call}, but gives the connection up as soon as a row is blocked. */
 	<T> T callUnlessBlocked(Function<JdbcSession, T> statements) {
 		return call(statements, (ex) -> LockFailure.isConcurrent(ex) && !(ex instanceof RowBlockedException));

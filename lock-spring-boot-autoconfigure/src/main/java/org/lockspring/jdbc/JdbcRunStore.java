@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -21,6 +23,7 @@ import org.lockspring.LockRun.Outcome;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.backend.RunStore;
+import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
@@ -40,7 +43,9 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Remembers runs in the table {@code lock_run}. The transaction of the work adds its run
  * with the first statement. A second run for the same name and period waits there until
- * the first one has ended, and is refused if that has committed.
+ * the first one has ended, and is refused if that has committed. Runs of periods also
+ * wait for those of other periods with the same name, which another schedule may have
+ * named.
  * <p>
  * Supports the databases that have a {@link org.lockspring.sql.SqlDialect}. Does not
  * support JTA transactions.
@@ -63,6 +68,15 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	private final AutoCommitDataSource autoCommit;
 
 	private final Housekeeping housekeeping;
+
+	/**
+	 * Old rows are found by the text of their end, which an offset shifts by up to half a
+	 * day. With a shorter retention, a row could be deleted during its period.
+	 */
+	private final boolean storesOffsets;
+
+	/** The table on the connection of an {@code add} that asks for its rival. */
+	private final ThreadLocal<@Nullable RunTable> adding = new ThreadLocal<>();
 
 	/**
 	 * Create a store. Does not connect.
@@ -94,6 +108,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 					"Set it for example to 90d");
 		}
 		this.dataSource = dataSource;
+		this.storesOffsets = retention.toDays() >= 1;
 		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
 				"its attribute 'once' lets the method's own transaction remember that the work is done");
 		this.table = SingletonSupplier
@@ -123,9 +138,24 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	@Override
 	public <T extends @Nullable Object> T execute(Call call, LockRun run, Section<T> work, Function<LockRun, T> done)
 			throws Throwable {
-		use(run);
+		return execute(call, () -> new Attempt(new StoredRun(run, null), null), work, done);
+	}
+
+	@Override
+	public <T extends @Nullable Object> T execute(Call call, StoredRun run, Supplier<@Nullable LockRun> rival,
+			Section<T> work, Function<LockRun, T> done) throws Throwable {
+		return execute(call, () -> new Attempt(storable(run), rival), work, done);
+	}
+
+	private StoredRun storable(StoredRun run) {
+		return this.storesOffsets ? run : new StoredRun(run.run(), null);
+	}
+
+	private <T extends @Nullable Object> T execute(Call call, Supplier<Attempt> next, Section<T> work,
+			Function<LockRun, T> done) throws Throwable {
 		for (int attempts = 1; true; attempts++) {
-			Attempt attempt = new Attempt(run);
+			Attempt attempt = next.get();
+			use(attempt.run);
 			try {
 				return this.transactions.run(call, attempt::begin, (none) -> attempt.run(work));
 			}
@@ -142,14 +172,36 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 	@Override
 	public @Nullable LockRun add(LockRun run) {
+		requireNoTransaction(run);
+		use(run);
+		return call(() -> this.autoCommit.call((session) -> new RunTable(session).add(new StoredRun(run, null))));
+	}
+
+	@Override
+	public @Nullable LockRun add(StoredRun run, Supplier<@Nullable LockRun> rival) {
+		requireNoTransaction(run.run());
+		use(run.run());
+		return call(() -> this.autoCommit.callTogether((session) -> {
+			RunTable own = new RunTable(session);
+			own.closeGate(run.run());
+			// A second connection could exhaust the pool
+			this.adding.set(own);
+			try {
+				return Optional.ofNullable(rival.get()).or(() -> Optional.ofNullable(own.add(storable(run))));
+			}
+			finally {
+				this.adding.remove();
+			}
+		})).orElse(null);
+	}
+
+	private static void requireNoTransaction(LockRun run) {
 		if (TransactionSynchronizationManager.isActualTransactionActive()) {
 			throw new InvalidLockDefinitionException("Lock " + LockRequest.describe(run.key()),
 					"its work is not repeated after a failure, which must be remembered before the work begins, but the "
 							+ "caller has an open transaction",
 					"Call the method outside of transactions, or remove repeatFailed = false");
 		}
-		use(run);
-		return call(() -> this.autoCommit.call((session) -> new RunTable(session).add(run)));
 	}
 
 	@Override
@@ -180,6 +232,17 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	@Override
 	public List<LockRun> latest(String prefix, int limit) {
 		return call(() -> this.table.obtain().latest(prefix, limit));
+	}
+
+	@Override
+	public List<StoredRun> latestPeriods(String name, Instant before, int limit) {
+		return call(() -> Objects.requireNonNullElseGet(this.adding.get(), this.table::obtain)
+			.latestPeriods(name, before, limit));
+	}
+
+	@Override
+	public @Nullable String firstName(String from) {
+		return call(() -> Optional.ofNullable(this.table.obtain().firstName(from))).orElse(null);
 	}
 
 	@Override
@@ -243,10 +306,17 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 		private final LockRun run;
 
+		private final StoredRun stored;
+
+		/** Is {@code null} if the primary key is enough. */
+		private final @Nullable Supplier<@Nullable LockRun> rival;
+
 		private final long start = System.nanoTime();
 
-		Attempt(LockRun run) {
-			this.run = run;
+		Attempt(StoredRun stored, @Nullable Supplier<@Nullable LockRun> rival) {
+			this.run = stored.run();
+			this.stored = stored;
+			this.rival = rival;
 		}
 
 		/** Add the run, unless another one has done the work. */
@@ -261,7 +331,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 			}
 			boolean first = TransactionAspectSupport.currentTransactionStatus().isNewTransaction();
 			try {
-				LockRun found = JdbcRunStore.this.table.obtain().begin(this.run);
+				LockRun found = add(JdbcRunStore.this.table.obtain());
 				if (found != null) {
 					throw new NotLockedException(new WorkAlreadyDoneException(found), Kind.BUSY, first);
 				}
@@ -272,6 +342,21 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 			}
 			TransactionSynchronizationManager.registerSynchronization(this);
 			return List.of();
+		}
+
+		private @Nullable LockRun add(RunTable table) {
+			LockRun found = null;
+			if (this.rival != null) {
+				table.closeGate(this.run);
+				try {
+					found = this.rival.get();
+				}
+				catch (LockUnavailableException ex) {
+					// The caller tells conflicts from other failures
+					throw (ex.getCause() instanceof DataAccessException cause) ? cause : ex;
+				}
+			}
+			return (found != null) ? found : table.begin(this.stored);
 		}
 
 		/** Do the work, and note its end in the same transaction. */

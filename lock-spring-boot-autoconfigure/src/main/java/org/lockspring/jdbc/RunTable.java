@@ -2,16 +2,19 @@ package org.lockspring.jdbc;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
+import org.lockspring.backend.StoredRun;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
@@ -20,7 +23,8 @@ import org.springframework.dao.CannotAcquireLockException;
 /**
  * The table {@code lock_run}. Its primary key, the name and the period, admits one run. A
  * failed run must not keep the next one out, so its period has a prefix. Times are texts,
- * which all databases compare and return in the same way, and people can read.
+ * which all databases compare and return in the same way, and people can read. The end of
+ * a period has the offset of its schedule, if that is known.
  */
 record RunTable(JdbcSession session) {
 
@@ -36,9 +40,22 @@ record RunTable(JdbcSession session) {
 	private static final String END = "UPDATE lock_run SET outcome = :outcome, millis = :millis" + ROW
 			+ " AND outcome = :before";
 
+	private static final DateTimeFormatter WITH_OFFSET = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ssxxx",
+			Locale.ROOT);
+
+	/** The period of a row that exists only while its lock is taken. */
+	private static final String GATE = "gate";
+
+	private static final String SELECT = "SELECT name, period, period_end, outcome, instance, started_at, millis "
+			+ "FROM lock_run WHERE ";
+
 	/** Work can ask for the last run before it, and has added its own already. */
-	private static final String RUNS = "SELECT name, period, period_end, outcome, instance, started_at, millis "
-			+ "FROM lock_run WHERE name >= :first AND name < :end AND outcome <> :empty ORDER BY started_at DESC";
+	private static final String RUNS = SELECT
+			+ "name >= :first AND name < :end AND outcome <> :empty ORDER BY started_at DESC";
+
+	/** All other periods begin with a letter, which follows the digits of a time. */
+	private static final String PERIODS = SELECT
+			+ "name = :name AND period < :before AND outcome <> :empty ORDER BY period DESC {limit}";
 
 	// Only this order is that of the index
 	private static final String LATEST = RUNS + " {limit}";
@@ -50,8 +67,18 @@ record RunTable(JdbcSession session) {
 	 * transactions that add the same run.
 	 * @return the committed run that was there before; {@code null} if there was none
 	 */
-	@Nullable LockRun begin(LockRun run) {
+	@Nullable LockRun begin(StoredRun run) {
 		return add(row(run, "outcome", OPEN));
+	}
+
+	/**
+	 * Keep other runs with the name of a run waiting until the open transaction ends,
+	 * whatever their period is. The key of a deleted row stays locked.
+	 */
+	void closeGate(LockRun run) {
+		Map<String, ?> row = row(run, "period", GATE);
+		this.session.insertUnlessPresent("{run_insert}", row);
+		this.session.update("DELETE FROM lock_run" + ROW, row);
 	}
 
 	/**
@@ -66,8 +93,8 @@ record RunTable(JdbcSession session) {
 	 * Add a run.
 	 * @return the run that was there before; {@code null} if there was none
 	 */
-	@Nullable LockRun add(LockRun run) {
-		return add(row(run, "period", run.period()));
+	@Nullable LockRun add(StoredRun run) {
+		return add(row(run, "period", run.run().period()));
 	}
 
 	private @Nullable LockRun add(Map<String, ?> row) {
@@ -103,6 +130,26 @@ record RunTable(JdbcSession session) {
 			.toList();
 	}
 
+	List<StoredRun> latestPeriods(String name, Instant before, int limit) {
+		return this.session
+			.query(PERIODS, Map.of("name", new SqlKey(name), "before", MILLIS.format(before), "rows", limit))
+			.stream()
+			.filter((row) -> !row.text(2).isEmpty())
+			.map((row) -> new StoredRun(run(row),
+					row.text(2).endsWith("Z") ? null : OffsetDateTime.parse(row.text(2)).getOffset()))
+			.toList();
+	}
+
+	@Nullable String firstName(String from) {
+		return this.session
+			.query("SELECT name FROM lock_run WHERE name >= :first ORDER BY name {limit}",
+					Map.of("first", new SqlKey(from), "rows", 1))
+			.stream()
+			.map((row) -> row.text(0))
+			.findFirst()
+			.orElse(null);
+	}
+
 	/**
 	 * Return the runs of periods that have ended before a time, and failures before it.
 	 * Work that is done only once has no end.
@@ -116,13 +163,19 @@ record RunTable(JdbcSession session) {
 		database.deleteOld(rows, Map.of("time", MILLIS.format(time)));
 	}
 
-	/** Return the parameters for a run, with one more or another value. */
 	private static Map<String, ?> row(LockRun run, String parameter, String value) {
+		return row(new StoredRun(run, null), parameter, value);
+	}
+
+	/** Return the parameters for a run, with one more or another value. */
+	private static Map<String, ?> row(StoredRun stored, String parameter, String value) {
+		LockRun run = stored.run();
 		Map<String, Object> row = new HashMap<>(Map.of("name", new SqlKey(run.key()), "period", run.period(), "outcome",
 				run.outcome().name(), "instance", run.instance(), "startedAt", MILLIS.format(run.startedAt()), "millis",
 				run.duration().toMillis()));
 		if (run.periodEnd() != null) {
-			row.put("periodEnd", run.periodEnd().toString());
+			row.put("periodEnd", (stored.offset() != null)
+					? WITH_OFFSET.format(run.periodEnd().atOffset(stored.offset())) : run.periodEnd().toString());
 		}
 		row.put(parameter, value);
 		return row;

@@ -5,7 +5,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
@@ -16,6 +18,7 @@ import org.lockspring.LockRun.Outcome;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.MethodCallback;
@@ -35,7 +38,19 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 
 	private final String instance;
 
-	private final MissedRuns missed;
+	private final String namespace;
+
+	private final Set<String> otherNamespaces;
+
+	private final Stopwatch stopwatch;
+
+	private final RunHistory history;
+
+	private final FirstStarts starts;
+
+	private final EarlyCalls early = new EarlyCalls();
+
+	private final MissedRuns missed = new MissedRuns();
 
 	/**
 	 * Create an instance.
@@ -43,10 +58,29 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	 * @param settings contain the namespace and the name of this process
 	 */
 	public LockRuns(RunStore store, LockSettings settings) {
+		this(store, settings, Set.of());
+	}
+
+	/**
+	 * Create an instance that shares its store with other applications.
+	 * @param store remembers the runs
+	 * @param settings contain the namespace and the name of this process
+	 * @param otherNamespaces those of the other applications, which are no
+	 * {@linkplain #formerNamespaces former ones} of this application
+	 */
+	public LockRuns(RunStore store, LockSettings settings, Set<String> otherNamespaces) {
+		this(store, settings.namespace(), settings.instance(), otherNamespaces, Stopwatch.start());
+	}
+
+	LockRuns(RunStore store, String namespace, String instance, Set<String> otherNamespaces, Stopwatch stopwatch) {
 		this.store = store;
-		this.names = new StoredNames(settings.namespace());
-		this.instance = settings.instance();
-		this.missed = new MissedRuns(store, this.instance);
+		this.namespace = namespace;
+		this.names = new StoredNames(namespace);
+		this.instance = instance;
+		this.otherNamespaces = Set.copyOf(otherNamespaces);
+		this.stopwatch = stopwatch;
+		this.history = new RunHistory(store);
+		this.starts = new FirstStarts(store, namespace, instance, stopwatch);
 	}
 
 	/**
@@ -86,8 +120,9 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	 */
 	public <T extends @Nullable Object> T execute(LockLease lease, RunPeriods periods,
 			MethodCallback<T, Throwable> callback, Function<LockRun, T> done) throws Throwable {
-		return this.store.execute(new TransactionLocks.Call(callback.method(), callback.type()), begin(lease, periods),
-				(tokens) -> callback.doWithLock(lease), (run) -> done.apply(withKey(run)));
+		OnceJob job = new OnceJob(lease.key(), periods, true, false);
+		awaitTick(lease.key(), job);
+		return execute(lease, job, callback, done);
 	}
 
 	/**
@@ -103,28 +138,132 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	 */
 	public <T extends @Nullable Object> T executeAtMostOnce(LockLease lease, RunPeriods periods,
 			MethodCallback<T, Throwable> callback, Function<LockRun, T> done) throws Throwable {
-		LockRun run = begin(lease, periods);
-		LockRun other = this.store.add(run);
-		if (other != null) {
-			return done.apply(withKey(other));
+		OnceJob job = new OnceJob(lease.key(), periods, false, false);
+		awaitTick(lease.key(), job);
+		return execute(lease, job, callback, done);
+	}
+
+	/**
+	 * Wait for the next tick of the database's clock if a call seems to be meant for it:
+	 * for a minute, a quarter of the period, or a quarter of the time since the previous
+	 * call with this key, whichever is least. Call this before the lock is acquired. An
+	 * interrupt ends the wait, and remains set.
+	 * @param key the key of the lock
+	 * @param job the job
+	 * @throws LockUnavailableException if the database does not answer
+	 */
+	public void awaitTick(String key, OnceJob job) {
+		if (!job.periods().isPeriodic()) {
+			return;
 		}
-		long start = System.nanoTime();
+		Instant now = this.store.now();
+		RunPeriod period = job.periods().containing(now);
+		Duration left = this.early.waitTime(this.names.of(key), period, now);
+		try {
+			// The database's clock may be a little slower than this one
+			for (int waits = 0; waits < 2 && left.compareTo(Duration.ZERO) > 0; waits++) {
+				this.stopwatch.sleep(left);
+				Duration rest = Duration.between(this.store.now(), period.end().toInstant());
+				left = (rest.compareTo(left) < 0) ? rest : Duration.ZERO;
+			}
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
+		}
+	}
+
+	/**
+	 * Call a method, unless the work of the current period is done. The database's clock
+	 * determines the period. A run of another schedule counts for one of the periods.
+	 * @param lease the lock for the work
+	 * @param job the job
+	 * @param callback calls the method
+	 * @param done returns the result if the work is done, or is not due yet
+	 * @param <T> the type of the result
+	 * @return the result
+	 * @throws Throwable the exception of the method or of its transaction
+	 */
+	public <T extends @Nullable Object> T execute(LockLease lease, OnceJob job, MethodCallback<T, Throwable> callback,
+			Function<LockRun, T> done) throws Throwable {
+		String name = this.names.of(lease.key());
+		Instant now = this.store.now();
+		RunPeriod period = job.periods().isPeriodic() ? job.periods().containing(now) : null;
+		TransactionLocks.Call call = new TransactionLocks.Call(callback.method(), callback.type());
+		TransactionLocks.Section<T> work = (tokens) -> CurrentRun.serve(period, callback, lease);
+		Function<LockRun, T> skipped = (other) -> done.apply(withKey(other));
+		if (period == null) {
+			LockRun run = new LockRun(name, RunPeriods.FOREVER, null, Outcome.STARTED, this.instance, now,
+					Duration.ZERO);
+			return job.repeatFailed() ? this.store.execute(call, run, work, skipped)
+					: executeAdded(run, this.store.add(run), work, skipped);
+		}
+		// Most calls of a polled job end here, without a transaction
+		LockRun settled = Optional.ofNullable(this.history.preventing(name, job, period))
+			.orElseGet(() -> beforeFirstTick(name, job, period));
+		if (settled != null) {
+			return skipped.apply(settled);
+		}
+		StoredRun run = period.run(name, Outcome.STARTED, this.instance, now);
+		Supplier<@Nullable LockRun> rival = () -> this.history.preventing(name, job, period);
+		return job.repeatFailed() ? this.store.execute(call, run, rival, work, skipped)
+				: executeAdded(run.run(), this.store.add(run, rival), work, skipped);
+	}
+
+	/** Return a substitute for a run if a new job leaves a period out. */
+	private @Nullable LockRun beforeFirstTick(String name, OnceJob job, RunPeriod period) {
+		if (!job.fromNextTick()) {
+			return null;
+		}
+		LockRun first = this.starts.of(job);
+		return (period.begin().toInstant().isBefore(first.startedAt()) && this.store.latest(name, 1).isEmpty())
+				? period.run(name, Outcome.MISSED, first.instance(), first.startedAt()).run() : null;
+	}
+
+	/** Do the work of a run that is remembered already, unless another one was there. */
+	private <T extends @Nullable Object> T executeAdded(LockRun run, @Nullable LockRun other,
+			TransactionLocks.Section<T> work, Function<LockRun, T> done) throws Throwable {
+		if (other != null) {
+			return done.apply(other);
+		}
+		Duration start = this.stopwatch.elapsed();
 		Outcome outcome = Outcome.FAILED;
 		try {
-			T result = callback.doWithLock(lease);
+			T result = work.run(List.of());
 			outcome = Outcome.COMMITTED;
 			return result;
 		}
 		finally {
-			this.store.end(run.withEnd(outcome, Duration.ofNanos(System.nanoTime() - start)));
+			this.store.end(run.withEnd(outcome, this.stopwatch.elapsed().minus(start)));
 		}
 	}
 
-	private LockRun begin(LockLease lease, RunPeriods periods) {
-		Instant now = this.store.now();
-		RunPeriods.Period period = periods.at(now);
-		return new LockRun(this.names.of(lease.key()), period.name(), period.end(), Outcome.STARTED, this.instance, now,
-				Duration.ZERO);
+	/**
+	 * Note at startup that the application has a job. If the job begins with the next
+	 * tick, the database remembers the first start: now, or as soon as it answers.
+	 * @param job the job
+	 */
+	public void declare(OnceJob job) {
+		this.history.declare(job);
+		try {
+			this.starts.record(job);
+		}
+		catch (LockUnavailableException ex) {
+			this.missed.retry(LockRequest.describe(job.name()), () -> this.starts.record(job));
+		}
+	}
+
+	/**
+	 * Return the namespaces under which the runs of a job seem to have been remembered
+	 * before the application was renamed.
+	 * @param job the job
+	 * @return the other namespaces that have such runs; empty if this one has some
+	 * @throws LockUnavailableException if the database does not answer
+	 */
+	public List<String> formerNamespaces(OnceJob job) {
+		return FormerNamespaces.of(this.store, this.namespace, job.name())
+			.stream()
+			.filter((other) -> !this.otherNamespaces.contains(other))
+			.toList();
 	}
 
 	/**
@@ -144,7 +283,23 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	 * @param periods the periods of a schedule
 	 */
 	public void watch(String key, RunPeriods periods) {
-		this.missed.watch(this.names.of(key), LockRequest.describe(key), periods);
+		watch(key, new OnceJob(key, periods, true, false));
+	}
+
+	/**
+	 * Record each period of a job without a run as {@link Outcome#MISSED}, with one WARN
+	 * from all instances together. After an outage, these are the last 1000 periods at
+	 * most.
+	 * @param key the key of the lock
+	 * @param job a job whose periods are those of a schedule
+	 */
+	public void watch(String key, OnceJob job) {
+		this.missed.watch(LockRequest.describe(key), missedPeriods(key, job)::check);
+	}
+
+	MissedPeriods missedPeriods(String key, OnceJob job) {
+		return new MissedPeriods(this.names.of(key), LockRequest.describe(key), job, this.store, this.history,
+				this.starts, this.instance);
 	}
 
 	/**

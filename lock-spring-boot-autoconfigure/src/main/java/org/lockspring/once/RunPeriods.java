@@ -2,23 +2,23 @@ package org.lockspring.once;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.util.function.Function;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.backend.StoredRun;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
-import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.Assert;
 
 /**
  * The periods in each of which work is done once. Each period begins with a tick.
  * <p>
- * The clocks of two machines differ, so a scheduler may call a method shortly before the
- * tick. A call therefore belongs to the next period if that begins within a quarter of
- * the current one, and within a minute.
+ * A cron expression that names hours follows the wall clock: when the clocks change, a
+ * time that comes twice ticks once, and a time that is skipped ticks as soon as it has
+ * passed. An expression for every hour follows the elapsed time.
  *
  * @since 0.1.0
  */
@@ -29,20 +29,17 @@ public final class RunPeriods {
 	 */
 	public static final String FOREVER = "forever";
 
-	private static final Duration MAX_EARLY = Duration.ofMinutes(1);
-
 	/** Some expressions match only on the 29th of February. */
 	private static final Duration MAX_PERIOD = Duration.ofDays(366 * 9);
 
 	private final ZoneId zone;
 
-	/** Returns the next tick; {@code null} if there is only one period. */
-	private final @Nullable Function<ZonedDateTime, @Nullable ZonedDateTime> ticks;
+	/** Is {@code null} if there is only one period. */
+	private final @Nullable Ticks ticks;
 
 	private final boolean scheduled;
 
-	private RunPeriods(ZoneId zone, @Nullable Function<ZonedDateTime, @Nullable ZonedDateTime> ticks,
-			boolean scheduled) {
+	RunPeriods(ZoneId zone, @Nullable Ticks ticks, boolean scheduled) {
 		this.zone = zone;
 		this.ticks = ticks;
 		this.scheduled = scheduled;
@@ -62,17 +59,15 @@ public final class RunPeriods {
 			return new RunPeriods(zone, null, false);
 		}
 		if (text.contains(" ") || text.startsWith("@")) {
-			CronExpression cron = CronExpression.parse(text);
-			Assert.notNull(cron.next(Instant.EPOCH.atZone(zone)), "The cron expression never matches");
-			return new RunPeriods(zone, cron::next, true);
+			return new RunPeriods(zone, new CronTicks(text, zone), true);
 		}
 		Duration length = DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS);
 		long seconds = length.toSeconds();
 		Assert.isTrue(seconds > 0 && length.equals(Duration.ofSeconds(seconds)) && length.compareTo(MAX_PERIOD) < 0,
 				"The period is not a number of seconds, or longer than nine years");
 		return new RunPeriods(ZoneOffset.UTC,
-				(time) -> Instant.ofEpochSecond((Math.floorDiv(time.toEpochSecond(), seconds) + 1) * seconds)
-					.atZone(ZoneOffset.UTC),
+				(time) -> Instant.ofEpochSecond((Math.floorDiv(time.getEpochSecond(), seconds) + 1) * seconds)
+					.atOffset(ZoneOffset.UTC),
 				false);
 	}
 
@@ -85,52 +80,50 @@ public final class RunPeriods {
 		return this.scheduled;
 	}
 
-	/** Return the period that a call belongs to. */
-	Period at(Instant time) {
-		Period current = containing(time);
-		Instant begin = current.begin();
-		Instant end = current.end();
-		if (begin == null || end == null) {
-			return current;
-		}
-		Duration quarter = Duration.between(begin, end).dividedBy(4);
-		Duration early = (quarter.compareTo(MAX_EARLY) < 0) ? quarter : MAX_EARLY;
-		return time.plus(early).isBefore(end) ? current : containing(end);
+	/**
+	 * Return whether there is more than one period.
+	 * @return whether the text was not {@code forever}
+	 */
+	public boolean isPeriodic() {
+		return this.ticks != null;
 	}
 
-	/** Return the period that contains a time. */
-	Period containing(Instant time) {
-		if (this.ticks == null) {
-			return new Period(null, null);
-		}
+	ZoneId zone() {
+		return this.zone;
+	}
+
+	/** Return the period that contains a time. There must be more than one period. */
+	RunPeriod containing(Instant time) {
+		Ticks schedule = Objects.requireNonNull(this.ticks);
 		// A cron expression can only look ahead, so look from an ever earlier time
-		ZonedDateTime now = time.atZone(this.zone);
-		ZonedDateTime begin = null;
-		ZonedDateTime next = this.ticks.apply(now);
-		for (Duration back = Duration.ofSeconds(1); begin == null
-				&& back.compareTo(MAX_PERIOD) < 0; back = back.multipliedBy(2)) {
-			ZonedDateTime tick = this.ticks.apply(now.minus(back));
-			while (tick != null && !tick.isAfter(now)) {
+		OffsetDateTime next = schedule.after(time);
+		OffsetDateTime second = (next != null) ? schedule.after(next.toInstant()) : null;
+		OffsetDateTime begin = null;
+		for (Duration back = (next != null && second != null) ? Duration.between(next, second)
+				: Duration.ofSeconds(1); begin == null
+						&& back.dividedBy(2).compareTo(MAX_PERIOD) < 0; back = back.multipliedBy(2)) {
+			OffsetDateTime tick = schedule.after(time.minus(back));
+			while (tick != null && !tick.toInstant().isAfter(time)) {
 				begin = tick;
-				tick = this.ticks.apply(tick);
+				tick = schedule.after(tick.toInstant());
 			}
 		}
-		return new Period((begin != null) ? begin.toInstant() : Instant.EPOCH,
-				(next != null) ? next.toInstant() : null);
+		return new RunPeriod(Objects.requireNonNullElse(begin, Instant.EPOCH.atOffset(ZoneOffset.UTC)),
+				Objects.requireNonNullElse(next, time.plus(MAX_PERIOD).atOffset(ZoneOffset.UTC)));
 	}
 
-	/**
-	 * One period.
-	 *
-	 * @param begin the first moment; {@code null} if there is only one period
-	 * @param end the begin of the next period; {@code null} if there is none
-	 */
-	record Period(@Nullable Instant begin, @Nullable Instant end) {
+	RunPeriod before(RunPeriod period) {
+		return containing(period.begin().toInstant().minusSeconds(1));
+	}
 
-		String name() {
-			return (this.begin != null) ? this.begin.toString() : FOREVER;
-		}
+	RunPeriod after(RunPeriod period) {
+		return containing(period.end().toInstant());
+	}
 
+	/** Return whether the period of a run is one of these. */
+	boolean hasPeriodOf(StoredRun run) {
+		RunPeriod period = containing(run.begin());
+		return period.begin().toInstant().equals(run.begin()) && period.end().toInstant().equals(run.end());
 	}
 
 }

@@ -6,8 +6,6 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockMode;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
-import reactor.core.publisher.Mono;
-
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -17,6 +15,7 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -26,7 +25,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  */
 class WorkOnceStartTests {
 
-	private static ApplicationContextRunner withDatabase(Class<?> bean) {
+	static ApplicationContextRunner withDatabase(Class<?> bean) {
 		return Locks.application(bean)
 			.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
 					DataSourceTransactionManagerAutoConfiguration.class, TransactionAutoConfiguration.class,
@@ -83,7 +82,8 @@ class WorkOnceStartTests {
 
 	@Test
 	void textThatIsNoPeriodIsRefused() {
-		assertRefused(withDatabase(Disabled.class), "Disabled#run() once", "\"-\"", "forever", "1d", "0 0 6 * * *");
+		assertRefused(withDatabase(Configured.class).withPropertyValues("job.cron=daily"), "Configured#run() once",
+				"\"daily\"", "forever", "1d", "0 0 6 * * *");
 	}
 
 	@Test
@@ -174,10 +174,10 @@ class WorkOnceStartTests {
 
 	}
 
-	static class Disabled implements Runnable {
+	static class Configured implements Runnable {
 
 		@Override
-		@DistributedLock(key = "k", mode = LockMode.CORRECTNESS, once = "${job.cron:-}")
+		@DistributedLock(key = "k", mode = LockMode.CORRECTNESS, once = "${job.cron}")
 		public void run() {
 		}
 

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
@@ -39,7 +41,9 @@ import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.backend.RunStore;
+import org.lockspring.backend.StoredRun;
 import org.lockspring.once.LockRuns;
+import org.lockspring.once.OnceJob;
 import org.lockspring.once.RunPeriods;
 import org.lockspring.testing.TestJvm;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -82,6 +86,9 @@ abstract class WorkOnceContract {
 
 	private static final Work NOTHING = () -> {
 	};
+
+	/** One instance has another schedule than the others. */
+	private static final String YEARLY = "${schedule.${lock.instance-name}:@yearly}";
 
 	private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -130,7 +137,7 @@ abstract class WorkOnceContract {
 			.properties("spring.main.banner-mode=off", "lock.namespace=jobs", "lock.instance-name=" + name,
 					"lock.efficiency.backend=memory", "lock.correctness.backend=memory",
 					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
-					"lock.once.initialize-schema=always")
+					"lock.once.initialize-schema=always", "schedule.second=0 0 1 1 1 *")
 			.properties(properties)
 			.run();
 	}
@@ -254,6 +261,64 @@ abstract class WorkOnceContract {
 			assertThat(next.get(10, TimeUnit.SECONDS)).isEqualTo(id);
 		}
 		assertThat(done(id)).isOne();
+	}
+
+	/** The two instances name the period differently, so its primary key is free. */
+	@ParameterizedTest
+	@CsvSource({ "true, true", "true, false", "false, true", "false, false" })
+	void holderWithAnotherScheduleKeepsOthersOutToo(boolean commits, boolean repeatFailed) throws Exception {
+		int id = newId();
+		CountDownLatch working = new CountDownLatch(1);
+		CountDownLatch end = new CountDownLatch(1);
+		Future<Integer> stalled = this.threads.submit(() -> this.first.closeYear(id, () -> {
+			working.countDown();
+			end.await(30, TimeUnit.SECONDS);
+			if (!commits) {
+				throw new IllegalStateException();
+			}
+		}));
+		assertThat(working.await(10, TimeUnit.SECONDS)).isTrue();
+		Future<Integer> next = this.threads.submit(() -> repeatFailed ? this.second.closeYear(id, NOTHING)
+				: instance("second").getBean(Mails.class).announceYear(id));
+		await().during(Duration.ofMillis(200)).until(() -> !next.isDone());
+		end.countDown();
+		assertThat(next.get(10, TimeUnit.SECONDS)).isEqualTo(commits ? null : id);
+		await().until(stalled::isDone);
+		assertThat(done(id)).isEqualTo((commits || repeatFailed) ? 1 : 0);
+		assertThat(this.first.closeYear(id, NOTHING)).isNull();
+		assertThat(this.jdbc.queryForObject("SELECT COUNT(*) FROM lock_run WHERE period = 'gate'", Integer.class))
+			.isZero();
+	}
+
+	@Test
+	void runKeepsTheOffsetOfItsSchedule() {
+		RunStore store = instance("first").getBean(RunStore.class);
+		Instant now = store.now().truncatedTo(ChronoUnit.DAYS);
+		List<StoredRun> runs = new ArrayList<>();
+		for (ZoneOffset offset : Arrays.asList(ZoneOffset.of("-09:30"), null, ZoneOffset.UTC, ZoneOffset.of("+13"))) {
+			Instant begin = now.minus(runs.size(), ChronoUnit.DAYS);
+			runs.add(new StoredRun(new LockRun("jobs:{zones}", begin.toString(), begin.plus(1, ChronoUnit.DAYS),
+					Outcome.COMMITTED, "first", begin, Duration.ZERO), offset));
+			assertThat(store.add(runs.get(runs.size() - 1), () -> null)).isNull();
+		}
+		store.add(new LockRun("jobs:{zones}", "failed " + now, now, Outcome.FAILED, "first", now, Duration.ZERO));
+		store.add(new LockRun("jobs:{zones}", "forever", null, Outcome.COMMITTED, "first", now, Duration.ZERO));
+		assertThat(store.latestPeriods("jobs:{zones}", now.plusSeconds(1), 10)).isEqualTo(runs);
+		assertThat(store.latestPeriods("jobs:{zones}", now.minusSeconds(1), 2)).isEqualTo(runs.subList(1, 3));
+	}
+
+	@Test
+	void runsUnderOtherNamespacesAreFound() {
+		RunStore store = instance("first").getBean(RunStore.class);
+		for (String name : List.of("Shop:{refund:1}", "Shop:{other}", "a-b:{refund}", "a%3Ab:{refund:2}", "a:job:{x}",
+				"\u00e4:{refund:3}")) {
+			store.add(new LockRun(name, "forever", null, Outcome.COMMITTED, "old", store.now(), Duration.ZERO));
+		}
+		OnceJob refunds = new OnceJob("refund:{}", RunPeriods.parse("forever", ZoneOffset.UTC), true, false);
+		assertThat(runs().formerNamespaces(refunds)).containsExactly("Shop", "a:b", "\u00e4");
+		store
+			.add(new LockRun("jobs:{refund:4}", "forever", null, Outcome.COMMITTED, "new", store.now(), Duration.ZERO));
+		assertThat(runs().formerNamespaces(refunds)).isEmpty();
 	}
 
 	@Test
@@ -453,6 +518,11 @@ abstract class WorkOnceContract {
 			return work(id, work);
 		}
 
+		@DistributedLock(key = "year:#{#id}", mode = LockMode.CORRECTNESS, once = YEARLY, onBusy = OnBusy.SKIP)
+		Integer closeYear(int id, Work work) throws Exception {
+			return work(id, work);
+		}
+
 		/** Without a transaction of its own. */
 		@DistributedLock(key = "daily:#{#id}", mode = LockMode.CORRECTNESS, once = "365d", waitTime = "20s",
 				onBusy = OnBusy.SKIP)
@@ -472,6 +542,12 @@ abstract class WorkOnceContract {
 	}
 
 	static class Mails {
+
+		@DistributedLock(key = "#{'year'.concat(':')}#{#id}", mode = LockMode.CORRECTNESS, once = YEARLY,
+				onBusy = OnBusy.SKIP, repeatFailed = false)
+		Integer announceYear(int id) {
+			return id;
+		}
 
 		@DistributedLock(key = "mail:#{#id}", mode = LockMode.CORRECTNESS, once = "forever", repeatFailed = false)
 		int send(int id, Work work) throws Exception {

@@ -3,13 +3,18 @@ package org.lockspring.jdbc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
+import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.actuate.LocksEndpoint;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
+import org.lockspring.backend.RunStore;
 import org.lockspring.once.LockRuns;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -39,6 +44,9 @@ class WorkOnceGuideTests {
 	private LockRuns runs;
 
 	@Autowired
+	private RunStore store;
+
+	@Autowired
 	private LocksEndpoint endpoint;
 
 	@Test
@@ -46,6 +54,12 @@ class WorkOnceGuideTests {
 		this.jdbc.execute("CREATE TABLE customer (id INT PRIMARY KEY)");
 		this.jdbc.execute("CREATE TABLE invoice (customer INT NOT NULL)");
 		this.jdbc.execute("INSERT INTO customer VALUES (1), (2)");
+		this.invoices.createInvoices();
+		assertThat(this.runs.list(10)).as("before the first tick").isEmpty();
+		// As if the job had run on an earlier day
+		Instant earlier = Instant.now().minus(Duration.ofDays(3)).truncatedTo(ChronoUnit.SECONDS);
+		this.store.add(new LockRun("application:{daily-invoices}", earlier.toString(), earlier.plus(Duration.ofDays(1)),
+				Outcome.COMMITTED, "first", earlier, Duration.ZERO));
 		this.invoices.createInvoices();
 		this.invoices.createInvoices();
 		assertThat(this.jdbc.queryForList("SELECT customer FROM invoice", Integer.class)).containsExactly(1, 2);
@@ -57,14 +71,19 @@ class WorkOnceGuideTests {
 
 	@Test
 	void recipeIsTheOneOfTheGuide() throws IOException {
-		String guide = Files.readString(Path.of("../docs/once.md"));
-		int begin = guide.indexOf("@Scheduled(");
-		String source = Files.readString(Path.of("src/test/java/org/lockspring/jdbc/WorkOnceGuideTests.java"));
+		assertCopied("once.md", "@Scheduled(", WorkOnceGuideTests.class);
+	}
+
+	/** Assert that a test contains the rest of an example, from a text to its end. */
+	static void assertCopied(String page, String start, Class<?> test) throws IOException {
+		String guide = Files.readString(Path.of("../docs", page));
+		int begin = guide.indexOf(start);
+		String source = Files.readString(Path.of("src/test/java/org/lockspring/jdbc", test.getSimpleName() + ".java"));
 		assertThat(words(source)).contains(words(guide.substring(begin, guide.indexOf("```", begin))));
 	}
 
 	private static String words(String code) {
-		return code.strip().replaceAll("\\s+", " ");
+		return code.strip().replaceAll("\\s+", "");
 	}
 
 	@Configuration(proxyBeanMethods = false)
@@ -83,7 +102,7 @@ class WorkOnceGuideTests {
 		}
 
 		@Scheduled(cron = "0 */10 * * * *", zone = "Europe/Berlin")
-		@DistributedLock(key = "daily-invoices", mode = LockMode.CORRECTNESS, once = "0 0 6 * * *",
+		@DistributedLock(key = "daily-invoices", mode = LockMode.CORRECTNESS, once = "0 0 6 * * *", fromNextTick = true,
 				onBusy = OnBusy.SKIP)
 		public void createInvoices() {
 			this.jdbc.update("INSERT INTO invoice (customer) SELECT id FROM customer");

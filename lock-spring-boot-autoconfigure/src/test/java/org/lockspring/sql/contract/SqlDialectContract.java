@@ -1,5 +1,7 @@
 package org.lockspring.sql.contract;
 
+import java.time.ZoneOffset;
+import org.lockspring.backend.StoredRun;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -391,6 +393,20 @@ public abstract class SqlDialectContract {
 	}
 
 	@Test
+	public void runOfAnotherScheduleWaitsForTheFirstAndSeesIt() {
+		Runnable commit = this.rivals.pause((pause) -> onceInAnyPeriod("key", "2030-01-01T06:00:00Z", pause));
+		assertThat(this.rivals.<Boolean>call(() -> onceInAnyPeriod("kez", "2030-01-01T05:00:00Z", () -> {
+		}))).as("another key").isTrue();
+		Future<Boolean> second = this.rivals
+			.start(() -> onceInAnyPeriod("key", "2030-01-01T05:00:00Z", () -> this.database.write(1)));
+		Rivals.assertWaits(second);
+		commit.run();
+		assertThat(Rivals.result(second)).isFalse();
+		assertThat(this.database.written()).isEmpty();
+		assertThat(this.database.runs().firstName(NAMES.of("key") + " ")).isEqualTo(NAMES.of("kez"));
+	}
+
+	@Test
 	public void workIsDoneOnceForEachKeyAndPeriod() {
 		List<String> done = new ArrayList<>();
 		for (int round = 0; round < 2; round++) {
@@ -480,6 +496,20 @@ public abstract class SqlDialectContract {
 			work.run();
 			return true;
 		}, (earlier) -> false));
+	}
+
+	private boolean onceInAnyPeriod(String key, String period, Runnable work) {
+		JdbcRunStore runs = this.database.runs();
+		Instant end = Instant.parse(period).plus(LONG).plus(LONG);
+		LockRun run = new LockRun(NAMES.of(key), period, end, Outcome.STARTED, "contract", runs.now(), Duration.ZERO);
+		TransactionLocks.Call call = new TransactionLocks.Call(ClassUtils.getMethod(Runnable.class, "run"),
+				Runnable.class);
+		return unchecked((none) -> runs.execute(call, new StoredRun(run, ZoneOffset.UTC),
+				() -> runs.latestPeriods(run.key(), end, 1).stream().map(StoredRun::run).findFirst().orElse(null),
+				(tokens) -> {
+					work.run();
+					return true;
+				}, (earlier) -> false));
 	}
 
 	private static <T> T unchecked(TransactionLocks.Section<T> work) {

@@ -24,12 +24,12 @@ public class OnceMethods {
 
 	/**
 	 * Run a body once in each second.
-	 * @param key what to lock
+	 * @param job what to lock, never a key of the other method
 	 * @param body what to run
 	 * @throws Exception as the body throws
 	 */
-	@DistributedLock(key = "#key", mode = LockMode.CORRECTNESS, once = "* * * * * *", onBusy = OnBusy.SKIP)
-	public void eachSecond(String key, Locking.Body body) throws Exception {
+	@DistributedLock(key = "#job", mode = LockMode.CORRECTNESS, once = "* * * * * *", onBusy = OnBusy.SKIP)
+	public void eachSecond(String job, Locking.Body body) throws Exception {
 		body.run(new LockedByAnnotation());
 	}
 

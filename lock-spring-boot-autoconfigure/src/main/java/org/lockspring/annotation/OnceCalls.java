@@ -1,0 +1,75 @@
+package org.lockspring.annotation;
+
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
+import org.lockspring.LockRun;
+import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.core.MethodCallback;
+import org.lockspring.once.LockRuns;
+import org.lockspring.once.OnceJob;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * What {@code once} adds to a call, before its lock and under it.
+ */
+final class OnceCalls {
+
+	private final Supplier<LockRuns> runs;
+
+	private final Supplier<LockMistakes> mistakes;
+
+	OnceCalls(BeanFactory beanFactory) {
+		this.runs = SingletonSupplier.of(() -> beanFactory.getBean(LockRuns.class));
+		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+	}
+
+	/**
+	 * Return whether a call may go on to its lock. One that is a little early waits here,
+	 * where it holds neither the lock nor a connection.
+	 * @throws InvalidLockDefinitionException if the method is disabled, and is not to be
+	 * skipped
+	 */
+	boolean admit(LockedMethod method, PlannedLock lock) {
+		PlannedOnce once = lock.once();
+		if (once == null) {
+			return true;
+		}
+		if (once.job() != null) {
+			this.runs.get().awaitTick(lock.request().key(), once.job());
+			return true;
+		}
+		if (lock.onBusy() == OnBusy.THROW) {
+			throw method.refuse("it has not run, because once = \"-\" disables it",
+					"Give 'once' a period, or skip such calls with onBusy = OnBusy.SKIP");
+		}
+		return false;
+	}
+
+	/** Run a method, unless its work is done. */
+	@SuppressWarnings("NullAway") // it does not see that a callback may return null
+	@Nullable Object execute(LockedMethod method, PlannedLock lock, LockLease lease,
+			MethodCallback<@Nullable Object, Throwable> work, Function<LockRun, @Nullable Object> done)
+			throws Throwable {
+		OnceJob job = Objects.requireNonNull(Objects.requireNonNull(lock.once()).job());
+		try {
+			return this.runs.get().execute(lease, job, work, done);
+		}
+		catch (WorkAlreadyDoneException inner) {
+			// The method's own work is reported through 'done'
+			this.mistakes.get()
+				.report(method.toString(),
+						"the WorkAlreadyDoneException of an inner call has ended it, so that its own work has failed, "
+								+ "and its caller can mistake that for work that is done",
+						"Catch the exception around the inner call, or give the inner method onBusy = OnBusy.SKIP");
+			throw new WorkAlreadyDoneException(lease.key(), inner);
+		}
+	}
+
+}

@@ -1,0 +1,180 @@
+package org.lockspring.once;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRun.Outcome;
+import org.lockspring.backend.RunStore;
+import org.lockspring.backend.StoredRun;
+
+/**
+ * Records each period of one scheduled job that has ended without a run. Every instance
+ * checks, and the one that records a period logs it. Not thread-safe.
+ */
+final class MissedPeriods {
+
+	private static final Log logger = LogFactory.getLog(MissedRuns.class);
+
+	/** A job for every second misses too many periods in a long outage. */
+	private static final int MAX_AT_ONCE = 1000;
+
+	private static final int FAILURES = 10;
+
+	private static final BinaryOperator<Instant> EARLIER = BinaryOperator.minBy(Comparator.naturalOrder());
+
+	private final String name;
+
+	private final String description;
+
+	private final OnceJob job;
+
+	private final RunStore store;
+
+	private final RunHistory history;
+
+	private final FirstStarts starts;
+
+	private final String instance;
+
+	/** The period that was current at the last complete check. */
+	private @Nullable RunPeriod checked;
+
+	private Instant dueSince = Instant.MAX;
+
+	MissedPeriods(String name, String description, OnceJob job, RunStore store, RunHistory history, FirstStarts starts,
+			String instance) {
+		this.name = name;
+		this.description = description;
+		this.job = job;
+		this.store = store;
+		this.history = history;
+		this.starts = starts;
+		this.instance = instance;
+	}
+
+	/**
+	 * Record the periods that were missed.
+	 * @return the time until the current period ends
+	 */
+	Duration check() {
+		Instant now = this.store.now();
+		RunPeriod current = this.job.periods().containing(now);
+		if (!current.equals(this.checked)) {
+			List<StoredRun> runs = this.history.until(this.name, this.job, current);
+			List<RunPeriod> recorded = new ArrayList<>();
+			try {
+				for (RunPeriod period : unsettled(runs, current)) {
+					if (record(period, now)) {
+						recorded.add(period);
+					}
+				}
+			}
+			finally {
+				log(recorded, runs);
+			}
+			this.checked = current;
+		}
+		return Duration.between(now, current.end().toInstant());
+	}
+
+	/**
+	 * Return the periods without a run that were due, the oldest first: those that began
+	 * while this process was running, and those after the time of the run before them.
+	 */
+	private List<RunPeriod> unsettled(List<StoredRun> runs, RunPeriod current) {
+		RunPeriods periods = this.job.periods();
+		Map<RunPeriod, Instant> settled = settled(runs);
+		Instant due = EARLIER.apply(this.dueSince, dueSince(runs));
+		this.dueSince = due;
+		// Runs before the oldest one that was read are unknown, or forgotten
+		Instant first = (this.checked != null) ? this.checked.begin().toInstant()
+				: settled.keySet().stream().map((period) -> period.end().toInstant()).reduce(due, EARLIER);
+		Deque<RunPeriod> unsettled = new ArrayDeque<>();
+		Stream
+			.iterate(periods.before(current), (period) -> !period.begin().toInstant().isBefore(first), periods::before)
+			.limit(MAX_AT_ONCE)
+			.filter((period) -> !settled.containsKey(period))
+			.filter((period) -> !period.begin().toInstant().isBefore(due) || follows(period, settled))
+			.forEach(unsettled::addFirst);
+		return List.copyOf(unsettled);
+	}
+
+	/**
+	 * Return since when the job is known to be due. Before its first run, its failures
+	 * and its first start tell.
+	 */
+	private Instant dueSince(List<StoredRun> runs) {
+		Instant start = (this.job.fromNextTick() && runs.isEmpty()) ? this.starts.of(this.job).startedAt()
+				: this.starts.ofProcess();
+		return this.store.latest(this.name, FAILURES)
+			.stream()
+			.filter((run) -> run.outcome() == Outcome.FAILED && run.periodEnd() != null)
+			.filter((failed) -> runs.stream().allMatch((run) -> failed.startedAt().isBefore(run.begin())))
+			.map((failed) -> this.job.periods().containing(failed.startedAt()).begin().toInstant())
+			.reduce(start, EARLIER);
+	}
+
+	/**
+	 * Return the periods that have a run, each with the time until which no other run was
+	 * due: that of a monthly schedule also stands for the other days of its month.
+	 */
+	private Map<RunPeriod, Instant> settled(List<StoredRun> runs) {
+		Map<RunPeriod, Instant> settled = new HashMap<>();
+		Instant next = Instant.MAX;
+		for (StoredRun run : runs) {
+			RunPeriod period = PeriodMatch.of(run, this.job.periods());
+			Duration length = Duration.between(run.begin(), run.end());
+			// Without an offset, the match may be one off, which looks like a gap
+			boolean noGap = run.offset() == null && next.isBefore(run.end().plus(length.dividedBy(2)));
+			settled.putIfAbsent(period, noGap ? Instant.MAX : period.begin().toInstant().plus(length));
+			next = run.begin();
+		}
+		return settled;
+	}
+
+	private static boolean follows(RunPeriod period, Map<RunPeriod, Instant> settled) {
+		Instant middle = period.begin().toInstant().plus(period.length().dividedBy(2));
+		return settled.entrySet()
+			.stream()
+			.filter((run) -> run.getKey().begin().isBefore(period.begin()))
+			.max(Comparator.comparing((run) -> run.getKey().begin().toInstant()))
+			.filter((run) -> run.getValue().isBefore(middle))
+			.isPresent();
+	}
+
+	private boolean record(RunPeriod period, Instant now) {
+		return this.store.add(period.run(this.name, Outcome.MISSED, this.instance, now),
+				() -> this.history.settling(this.name, this.job, period)) == null;
+	}
+
+	private void log(List<RunPeriod> missed, List<StoredRun> runs) {
+		if (missed.isEmpty()) {
+			return;
+		}
+		RunPeriod first = missed.get(0);
+		String last = runs.stream()
+			.filter((stored) -> stored.begin().isBefore(first.begin().toInstant()))
+			.map(StoredRun::run)
+			.findFirst()
+			.map((run) -> "Its last run began at %s (%s, by %s)".formatted(run.startedAt(), run.outcome(),
+					run.instance()))
+			.orElse("No earlier run is known");
+		logger.warn(("The scheduled work of lock %s was not done in %s from %s to %s. %s. Check whether the scheduler "
+				+ "of an instance runs, and whether the work fails")
+			.formatted(this.description, (missed.size() == 1) ? "the period" : missed.size() + " periods", first.name(),
+					missed.get(missed.size() - 1).end().toInstant(), last));
+	}
+
+}

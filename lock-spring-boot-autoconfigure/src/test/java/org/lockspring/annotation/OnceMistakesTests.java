@@ -1,0 +1,225 @@
+package org.lockspring.annotation;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.UUID;
+
+import org.junit.jupiter.api.Test;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.backend.RunStore;
+import org.lockspring.once.CurrentRun;
+import org.lockspring.once.LockRuns;
+import org.lockspring.once.RunPeriod;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+/** Definitions with {@code once} that would skip or repeat work, and their neighbors. */
+class OnceMistakesTests {
+
+	private static final String DAILY = "0 0 6 * * *";
+
+	private static ApplicationContextRunner application(Class<?>... beans) {
+		return WorkOnceStartTests.withDatabase(beans[0])
+			.withUserConfiguration(Arrays.copyOfRange(beans, 1, beans.length));
+	}
+
+	private static void assertReported(ApplicationContextRunner application, String... texts) {
+		application.run((context) -> assertThat(LockMistakes.of(context).list()).singleElement()
+			.satisfies((mistake) -> assertThat(mistake.statement() + ". " + mistake.remedy()).contains(texts)));
+		application.withPropertyValues("lock.on-mistake=fail")
+			.run((context) -> assertThat(Locks.refusal(context)).hasMessageContainingAll(texts));
+	}
+
+	private static void assertCorrect(ApplicationContextRunner application) {
+		application.withPropertyValues("lock.on-mistake=fail").run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	@Test
+	void dailyAndMonthlyJobWithOneKeyAreReported() {
+		assertReported(application(Reports.class), "Reports#monthly() key", "Reports#daily()", "\"monthly:report\"");
+	}
+
+	@Test
+	void twoStepsWithOneKeyAreReportedWhateverTheirParametersAreCalled() {
+		assertReported(application(Charging.class, Shipping.class), "Charging#charge(long)", "Shipping#ship(long)",
+				"\"ship:#{'order:' + #number}\"");
+	}
+
+	@Test
+	void keysThatDifferOrBelongToOnePieceOfWorkAreCorrect() {
+		assertCorrect(application(Distinct.class));
+	}
+
+	@Test
+	void monthsThatAreMinutesAreReported() {
+		assertReported(application(Configured.class).withPropertyValues("job.once=1M"), "Configured#run() once",
+				"\"@monthly\"", "\"1m\"");
+		assertCorrect(application(Configured.class).withPropertyValues("job.once=1m"));
+	}
+
+	@Test
+	void dashDisablesTheMethodAndNeedsNoDatabase() {
+		Locks.application(Configured.class).withPropertyValues("job.once=-", "lock.on-mistake=fail").run((context) -> {
+			Configured job = context.getBean(Configured.class);
+			assertThat(job.run()).isNull();
+			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(job::runOrThrow)
+				.withMessageContainingAll("Configured#runOrThrow()", "disables");
+		});
+	}
+
+	@Test
+	void renamedApplicationIsToldHowToKeepItsRuns() {
+		ApplicationContextRunner application = application(Charging.class).withPropertyValues(
+				"spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1", "lock.fencing.jdbc.enabled=false");
+		application.withPropertyValues("spring.application.name=shop")
+			.run((context) -> context.getBean(Charging.class).charge(1));
+		ApplicationContextRunner renamed = application.withPropertyValues("spring.application.name=store");
+		assertReported(renamed, "Charging#charge(long)", "set lock.namespace to 'shop'", "lock.once.other-namespaces");
+		assertCorrect(renamed.withPropertyValues("lock.once.other-namespaces=billing,shop"));
+		assertCorrect(application(Shipping.class, Configured.class).withPropertyValues("job.once=1d",
+				"spring.application.name=shop", "spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1"));
+		assertCorrect(application(Configured.class).withPropertyValues("job.once=1d", "spring.application.name=other",
+				"spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1"));
+		renamed.withPropertyValues("lock.namespace=shop", "lock.on-mistake=fail")
+			.run((context) -> assertThatExceptionOfType(WorkAlreadyDoneException.class)
+				.isThrownBy(() -> context.getBean(Charging.class).charge(1)));
+	}
+
+	@Test
+	void newJobIsNotDueBeforeItsFirstTickAndLeavesNoRun() {
+		application(Waiting.class).run((context) -> {
+			assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(context.getBean(Waiting.class)::run)
+				.withMessageContainingAll("is not due", "The next period begins at");
+			assertThat(context.getBean(LockRuns.class).list(10)).isEmpty();
+			assertThat(context.getBean(JdbcTemplate.class).queryForList("SELECT name FROM lock_run", String.class))
+				.containsExactly("application:job:{yearly}");
+		});
+	}
+
+	@Test
+	void optionWithoutTicksIsRefused() {
+		application(WaitingForever.class).run((context) -> assertThat(Locks.refusal(context))
+			.hasMessageContainingAll("WaitingForever#run() fromNextTick", "no ticks"));
+	}
+
+	@Test
+	void earlyCallWaitsForItsTickAndLearnsItsPeriod() {
+		application(Ticking.class).run((context) -> {
+			RunStore store = context.getBean(RunStore.class);
+			await().pollInterval(Duration.ofMillis(5)).until(() -> store.now().toEpochMilli() % 2000 >= 1500);
+			Instant called = store.now();
+			RunPeriod period = context.getBean(Ticking.class).run();
+			assertThat(period.end().toInstant()).isAfter(called.plusSeconds(1));
+			assertThat(context.getBean(LockRuns.class).findLast("tick").orElseThrow().startedAt())
+				.isAfterOrEqualTo(period.begin().toInstant());
+		});
+	}
+
+	static class Reports {
+
+		@DistributedLock(key = "report", mode = LockMode.CORRECTNESS, once = DAILY)
+		public void daily() {
+		}
+
+		@DistributedLock(key = "report", mode = LockMode.CORRECTNESS, once = "@monthly")
+		public void monthly() {
+		}
+
+	}
+
+	static class Charging {
+
+		@DistributedLock(key = "order:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void charge(long id) {
+		}
+
+	}
+
+	static class Shipping {
+
+		@DistributedLock(key = "'order:' + #number", mode = LockMode.CORRECTNESS, once = "forever")
+		public void ship(long number) {
+		}
+
+	}
+
+	static class Distinct {
+
+		@DistributedLock(key = "charge:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void charge(long id) {
+		}
+
+		@DistributedLock(key = "charge:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void charge(long id, String note) {
+		}
+
+		/** Only excludes the others. */
+		@DistributedLock(key = "charge:#{#id}", mode = LockMode.CORRECTNESS)
+		public void audit(long id) {
+		}
+
+		@DistributedLock(key = "#{#root.method.name}:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void pack(long id) {
+		}
+
+		@DistributedLock(key = "#{#root.method.name}:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void ship(long id) {
+		}
+
+		@DistributedLock(key = "#event", mode = LockMode.CORRECTNESS, once = "forever")
+		public void receive(UUID event) {
+		}
+
+		@DistributedLock(key = "#mail", mode = LockMode.CORRECTNESS, once = "forever")
+		public void send(UUID mail) {
+		}
+
+	}
+
+	static class Configured {
+
+		@DistributedLock(key = "job", mode = LockMode.CORRECTNESS, once = "${job.once}", onBusy = OnBusy.SKIP)
+		public String run() {
+			return "done";
+		}
+
+		@DistributedLock(key = "other", mode = LockMode.CORRECTNESS, once = "${other.once:-}")
+		public void runOrThrow() {
+		}
+
+	}
+
+	static class Waiting {
+
+		@DistributedLock(key = "yearly", mode = LockMode.CORRECTNESS, once = "0 0 0 29 2 *", fromNextTick = true)
+		public void run() {
+		}
+
+	}
+
+	static class WaitingForever {
+
+		@DistributedLock(key = "k", mode = LockMode.CORRECTNESS, once = "forever", fromNextTick = true)
+		public void run() {
+		}
+
+	}
+
+	static class Ticking {
+
+		@DistributedLock(key = "tick", mode = LockMode.CORRECTNESS, once = "2s")
+		public RunPeriod run() {
+			return CurrentRun.period();
+		}
+
+	}
+
+}
