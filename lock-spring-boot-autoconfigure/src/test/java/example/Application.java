@@ -1,6 +1,10 @@
 package example;
 
+import org.springframework.batch.core.job.Job;
+import org.springframework.batch.core.launch.JobOperator;
+import org.springframework.batch.core.launch.support.TaskExecutorJobOperator;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.FullyQualifiedAnnotationBeanNameGenerator;
 
 /**
@@ -9,5 +13,23 @@ import org.springframework.context.annotation.FullyQualifiedAnnotationBeanNameGe
  */
 @SpringBootApplication(nameGenerator = FullyQualifiedAnnotationBeanNameGenerator.class)
 class Application {
+
+	/** {@code BatchRecipeContract} runs the example that needs these two. */
+	@Bean
+	JobOperator jobOperator() {
+		return new TaskExecutorJobOperator() {
+
+			@Override
+			public void afterPropertiesSet() {
+			}
+
+		};
+	}
+
+	@Bean
+	Job job() {
+		return (execution) -> {
+		};
+	}
 
 }
