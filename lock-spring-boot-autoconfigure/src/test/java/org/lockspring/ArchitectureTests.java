@@ -21,6 +21,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -37,14 +38,19 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.PropertyResolver;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.codeUnits;
@@ -208,6 +214,21 @@ class ArchitectureTests {
 		.notBeAnnotatedWith(ConditionalOnClass.class)
 		.because("the method's signature is loaded before the condition is asked")
 		.allowEmptyShould(true);
+
+	@ArchTest
+	static final ArchRule conditionsDoNotCompareRawText = noClasses().should()
+		.dependOnClassesThat()
+		.belongToAnyOf(ConditionalOnProperty.class, ConditionalOnBooleanProperty.class, ConditionalOnExpression.class,
+				Value.class)
+		.because("they disagree with the binder about 'yes', '1' and a trailing space");
+
+	/** The name of the application is read as Spring Boot itself reads it. */
+	@ArchTest
+	static final ArchRule propertiesAreReadByTheBinder = noClasses().should()
+		.callMethodWhere(DescribedPredicate.describe("the raw text of a property is read",
+				(JavaMethodCall call) -> call.getTargetOwner().isAssignableTo(PropertyResolver.class)
+						&& call.getName().endsWith("Property")
+						&& !call.getOrigin().getName().equals("distributedLockSettings")));
 
 	@ArchTest
 	static final ArchRule beansHaveNamesThatNoApplicationUses = methods().that()

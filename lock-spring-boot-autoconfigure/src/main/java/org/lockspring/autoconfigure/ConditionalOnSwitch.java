@@ -8,15 +8,18 @@ import java.lang.annotation.Target;
 import org.springframework.context.annotation.Conditional;
 
 /**
- * Matches if a property is true in any spelling that Spring Boot binds. Spring Boot's own
- * conditions compare the raw text, so {@code yes} would silently turn a guard off.
+ * Matches if properties have a value in any spelling that Spring Boot binds. Spring
+ * Boot's own conditions compare the raw text, so {@code yes} would silently turn a guard
+ * off.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ ElementType.TYPE, ElementType.METHOD })
 @Conditional(OnSwitchCondition.class)
 @interface ConditionalOnSwitch {
 
-	String name();
+	String[] name();
+
+	boolean havingValue() default true;
 
 	boolean matchIfMissing() default false;
 

@@ -31,7 +31,7 @@ class EarlyTransactionConfiguration implements AopInfrastructureBean {
 	@Bean
 	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 	static JoiningMethods distributedLockJoiningMethods(Environment environment) {
-		boolean inTransactions = "transaction".equalsIgnoreCase(environment.getProperty("lock.correctness.backend"));
+		boolean inTransactions = LockBackendType.TRANSACTION.isNamedIn(environment);
 		return new JoiningMethods((type) -> locks(type)
 			.anyMatch((lock) -> !lock.once().isEmpty() || (inTransactions && lock.mode() == LockMode.CORRECTNESS)));
 	}

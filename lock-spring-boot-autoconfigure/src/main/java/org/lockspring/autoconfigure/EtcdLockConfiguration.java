@@ -20,7 +20,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
@@ -37,7 +36,7 @@ import org.springframework.util.StringUtils;
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(Client.class)
-@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+@ConditionalOnLocksEnabled
 class EtcdLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -55,6 +54,9 @@ class EtcdLockConfiguration implements AopInfrastructureBean {
 	@ConditionalOnBean(EtcdConnectionDetails.class)
 	@ConditionalOnMissingBean(name = "distributedLockEtcdClient")
 	Client distributedLockEtcdClient(EtcdConnectionDetails details, LockProperties properties) throws SSLException {
+		if (details.getEndpoints().isEmpty()) {
+			throw Addresses.missing("lock.etcd.endpoints", "http://etcd-1:2379,http://etcd-2:2379");
+		}
 		SslBundle bundle = details.getSslBundle();
 		String scheme = (bundle != null) ? "https://" : "http://";
 		List<URI> endpoints = details.getEndpoints()

@@ -11,9 +11,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -37,7 +35,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
-@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+@ConditionalOnLocksEnabled
 @Conditional({ JdbcLockConfiguration.OnLockDataSource.class, JdbcLockConfiguration.OnJdbcBackend.class })
 @EnableConfigurationProperties(JdbcLockConfiguration.SchemaProperties.class)
 @Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
@@ -107,7 +105,7 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 			super(ConfigurationPhase.REGISTER_BEAN);
 		}
 
-		@ConditionalOnExpression(LockBackendType.NAMED + ".contains('jdbc')")
+		@ConditionalOnBackend(LockBackendType.JDBC)
 		static class Named {
 
 		}

@@ -8,7 +8,6 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.memory.MemoryLockBackend;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -25,7 +24,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * @since 0.1.0
  */
 @AutoConfiguration(before = { LockAutoConfiguration.class, LockFencingAutoConfiguration.class })
-@ConditionalOnBooleanProperty(name = "lock.enabled", havingValue = false)
+@ConditionalOnSwitch(name = "lock.enabled", havingValue = false)
 public final class LocalLockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

@@ -13,7 +13,6 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -69,7 +68,7 @@ public final class LockAdapterAutoConfiguration implements AopInfrastructureBean
 		 * beans.
 		 */
 		@Bean
-		@ConditionalOnBooleanProperty(COMPATIBLE)
+		@ConditionalOnSwitch(name = COMPATIBLE)
 		static BeanPostProcessor distributedLockShedLockPostProcessor(ObjectProvider<LockOperations> operations) {
 			return new BeanPostProcessor() {
 

@@ -1,7 +1,6 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
@@ -32,9 +31,7 @@ import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
@@ -106,7 +103,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	 */
 	private static @Nullable LockBackend select(LockMode mode, @Nullable LockBackendType type,
 			ObjectProvider<LockBackend> backends) {
-		String property = "lock." + mode.name().toLowerCase(Locale.ROOT) + ".backend";
+		String property = LockBackendType.property(mode);
 		if (type != null) {
 			return backends.stream()
 				.filter((backend) -> backend.name().equals(type.backendName()))
@@ -201,7 +198,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ RedisConnectionFactory.class, DataRedisConnectionDetails.class })
-	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+	@ConditionalOnLocksEnabled
 	@Conditional(Redis.OnConnectionFactory.class)
 	static class Redis implements AopInfrastructureBean {
 
@@ -280,7 +277,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	 * mistaken for distributed ones.
 	 */
 	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnExpression(LockBackendType.NAMED + ".contains('memory')")
+	@ConditionalOnBackend(LockBackendType.MEMORY)
 	static class Memory implements AopInfrastructureBean {
 
 		@Bean

@@ -5,6 +5,9 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
 
 /**
  * The backends that properties can name.
@@ -55,12 +58,6 @@ public enum LockBackendType {
 	 */
 	MEMORY("org.lockspring:lock-spring-boot-starter", "none is needed");
 
-	/** The names of the backends in the properties, as an expression for conditions. */
-	static final String NAMED = "'${lock.efficiency.backend:} ${lock.correctness.backend:}'.toLowerCase()";
-
-	/** Whether the locks for CORRECTNESS belong to transactions, as an expression. */
-	static final String IN_TRANSACTIONS = "'${lock.correctness.backend:}'.toLowerCase() == 'transaction'";
-
 	private final String dependency;
 
 	private final String connection;
@@ -68,6 +65,20 @@ public enum LockBackendType {
 	LockBackendType(String dependency, String connection) {
 		this.dependency = dependency;
 		this.connection = connection;
+	}
+
+	/** Return the name of the property that chooses the backend of a mode. */
+	static String property(LockMode mode) {
+		return "lock." + mode.name().toLowerCase(Locale.ROOT) + ".backend";
+	}
+
+	/** Return whether the property of a mode that this backend can serve names it. */
+	boolean isNamedIn(Environment environment) {
+		Binder binder = Binder.get(environment);
+		return Arrays.stream(LockMode.values())
+			.filter((mode) -> this != TRANSACTION || mode == LockMode.CORRECTNESS)
+			.map((mode) -> binder.bind(property(mode), LockBackendType.class))
+			.anyMatch((named) -> named.isBound() && named.get() == this);
 	}
 
 	String backendName() {

@@ -31,13 +31,12 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
@@ -92,7 +91,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	}
 
 	@Bean
-	@ConditionalOnBooleanProperty("lock.fencing.heal")
+	@ConditionalOnSwitch(name = "lock.fencing.heal")
 	LostCounterRepair distributedLockLostCounterRepair(LockBackends backends) {
 		return new LostCounterRepair(backends);
 	}
@@ -115,7 +114,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@ConditionalOnMissingBean(value = FencingGuard.class,
 			ignored = { RedisFencingGuard.class, R2dbcFencingGuard.class },
 			ignoredType = "org.lockspring.mongodb.MongoFencingGuard")
-	@ConditionalOnExpression("!(" + LockBackendType.IN_TRANSACTIONS + ")")
+	@ConditionalOnBackend(value = LockBackendType.TRANSACTION, named = false)
 	@EnableConfigurationProperties(Jdbc.SchemaProperties.class)
 	@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
 	static class Jdbc implements AopInfrastructureBean {
@@ -172,7 +171,8 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		@ConditionalOnMissingBean
 		PersistenceContextRefresh distributedLockPersistenceContextRefresh(Environment environment) {
-			return new PersistenceContextRefresh(environment.getProperty("lock.jpa.refresh", Boolean.class, true));
+			return new PersistenceContextRefresh(
+					Binder.get(environment).bind("lock.jpa.refresh", Boolean.class).orElseGet(() -> true));
 		}
 
 		@Bean
@@ -184,7 +184,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-		@ConditionalOnBooleanProperty(name = { "spring.jpa.open-in-view", "lock.jpa.refresh" }, matchIfMissing = true)
+		@ConditionalOnSwitch(name = { "spring.jpa.open-in-view", "lock.jpa.refresh" }, matchIfMissing = true)
 		LockStartCheck.Requirement distributedLockOpenInViewHint() {
 			return (mode, backend, methods) -> LogFactory.getLog(LockFencingAutoConfiguration.class)
 				.info(("%s use locks with mode = %s, and spring.jpa.open-in-view keeps one persistence context for a "

@@ -7,7 +7,6 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -24,7 +23,7 @@ import org.springframework.data.mongodb.MongoDatabaseFactory;
 @AutoConfiguration(after = { LockFencingAutoConfiguration.class, LockHttpAutoConfiguration.class })
 @ConditionalOnClass(value = MongoDatabaseFactory.class, name = "com.mongodb.client.MongoClient")
 @ConditionalOnSwitch(name = "lock.fencing.mongodb.enabled")
-@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+@ConditionalOnLocksEnabled
 @EnableConfigurationProperties(LockProperties.class)
 public final class LockMongoAutoConfiguration implements AopInfrastructureBean {
 

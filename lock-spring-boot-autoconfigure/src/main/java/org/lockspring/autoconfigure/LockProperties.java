@@ -256,6 +256,11 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 */
 	public record Http(@DefaultValue List<String> hosts) {
 
+		/** Create the properties. Ignores blanks and empty elements in the list. */
+		public Http {
+			hosts = Addresses.of(hosts);
+		}
+
 	}
 
 	/**
@@ -316,6 +321,11 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 			@DefaultValue("100ms") Duration nodeTimeout, @DefaultValue("60s") Duration quarantine, boolean bootstrap,
 			boolean confirm, @DefaultValue Ssl ssl) {
 
+		/** Create the properties. Ignores blanks and empty elements in the list. */
+		public Redlock {
+			nodes = Addresses.of(nodes);
+		}
+
 	}
 
 	/**
@@ -340,6 +350,11 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	public record Etcd(@DefaultValue List<String> endpoints, @Nullable String user, @Nullable String password,
 			@DefaultValue("2s") Duration timeout, @DefaultValue Ssl ssl) {
 
+		/** Create the properties. Ignores blanks and empty elements in the list. */
+		public Etcd {
+			endpoints = Addresses.of(endpoints);
+		}
+
 	}
 
 	/**
@@ -359,9 +374,12 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 			@DefaultValue("2s") Duration timeout, @Nullable String user, @Nullable String password,
 			@DefaultValue Ssl ssl) {
 
-		/** Create the properties. */
+		/**
+		 * Create the properties. Ignores blanks and empty elements in the connect string.
+		 */
 		@ConstructorBinding
 		public ZooKeeper {
+			connectString = Addresses.ofConnectString(connectString);
 		}
 
 		/**

@@ -23,7 +23,6 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -66,7 +65,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+	@ConditionalOnLocksEnabled
 	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
 	SmartInitializingSingleton distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
 			ObjectProvider<LockDefinitionValidator> definitions) {
@@ -125,7 +124,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnSingleCandidate(ConnectionFactory.class)
-	@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+	@ConditionalOnLocksEnabled
 	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
 	@Import({ TransactionManagerReplacement.class, LockTablesConfiguration.class })
 	static class Guarded implements AopInfrastructureBean {

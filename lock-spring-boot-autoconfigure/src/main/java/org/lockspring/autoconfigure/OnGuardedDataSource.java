@@ -4,7 +4,6 @@ import javax.sql.DataSource;
 
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 
 /**
@@ -22,7 +21,7 @@ class OnGuardedDataSource extends AnyNestedCondition {
 	}
 
 	@ConditionalOnBean(DataSource.class)
-	@ConditionalOnProperty("lock.fencing.jdbc.data-source")
+	@ConditionalOnText("lock.fencing.jdbc.data-source")
 	static class Named {
 
 	}

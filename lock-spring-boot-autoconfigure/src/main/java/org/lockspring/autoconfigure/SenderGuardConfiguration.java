@@ -11,7 +11,6 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
@@ -26,7 +25,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Checks the tokens of senders with the backend 'transaction', as with any other. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
-@ConditionalOnExpression(LockBackendType.IN_TRANSACTIONS)
+@ConditionalOnBackend(LockBackendType.TRANSACTION)
 @ConditionalOnBean(TransactionFence.class)
 @Conditional(OnGuardedDataSource.class)
 @ConditionalOnSwitch(name = "lock.fencing.jdbc.enabled", matchIfMissing = true)

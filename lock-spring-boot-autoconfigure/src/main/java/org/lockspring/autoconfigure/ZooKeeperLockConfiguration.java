@@ -16,11 +16,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -35,11 +32,11 @@ import org.springframework.util.StringUtils;
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(CuratorFramework.class)
-@ConditionalOnBooleanProperty(name = "lock.enabled", matchIfMissing = true)
+@ConditionalOnLocksEnabled
 class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
-	@ConditionalOnProperty("lock.zookeeper.connect-string")
+	@ConditionalOnText("lock.zookeeper.connect-string")
 	@ConditionalOnMissingBean(ZooKeeperConnectionDetails.class)
 	PropertiesZooKeeperConnectionDetails distributedLockZooKeeperConnectionDetails(LockProperties properties,
 			ObjectProvider<SslBundles> bundles) {
@@ -59,6 +56,9 @@ class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 	@ConditionalOnMissingBean
 	CuratorFramework distributedLockCuratorFramework(ZooKeeperConnectionDetails details, LockProperties properties,
 			ZooKeeperTls tls) {
+		if (details.getConnectString().isEmpty()) {
+			throw Addresses.missing("lock.zookeeper.connect-string", "zk-1:2181,zk-2:2181");
+		}
 		CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
 			.connectString(details.getConnectString())
 			.sessionTimeoutMs(Math.toIntExact(properties.zookeeper().sessionTimeout().toMillis()))
@@ -112,7 +112,7 @@ class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 
 		}
 
-		@ConditionalOnExpression(LockBackendType.NAMED + ".contains('zookeeper')")
+		@ConditionalOnBackend(LockBackendType.ZOOKEEPER)
 		static class Named {
 
 		}
