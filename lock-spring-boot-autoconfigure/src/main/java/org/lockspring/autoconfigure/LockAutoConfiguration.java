@@ -65,7 +65,7 @@ import reactor.core.publisher.Flux;
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
 		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LockRunConfiguration.class,
-		DeprecatedPropertiesConfiguration.class, LockBeanAliases.class })
+		LockMistakeConfiguration.class, DeprecatedPropertiesConfiguration.class, LockBeanAliases.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

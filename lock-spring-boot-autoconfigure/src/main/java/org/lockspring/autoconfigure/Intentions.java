@@ -1,0 +1,30 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.StringUtils;
+
+/**
+ * What looks like a mistake, but is intended.
+ *
+ * @param properties Properties that are never reported as mistakes, with all names below
+ * them: the application's own, and those whose unusual value is intended.
+ * @param keysInBothModes Prefixes of the keys that are used in both modes on purpose,
+ * although the modes have different backends and do not exclude each other.
+ */
+@ConfigurationProperties("lock.intended")
+record Intentions(@DefaultValue List<String> properties,
+		@DefaultValue List<String> keysInBothModes) implements AopInfrastructureBean {
+
+	boolean coversProperty(PropertyWords name) {
+		return this.properties.stream().map(PropertyWords::of).anyMatch(name::isWithin);
+	}
+
+	boolean coversKey(String key) {
+		return this.keysInBothModes.stream().filter(StringUtils::hasText).anyMatch(key::startsWith);
+	}
+
+}

@@ -1,0 +1,71 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+
+import javax.sql.DataSource;
+
+import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockSettings;
+import org.lockspring.sql.LockTables;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Configures the checks for configuration that silently removes the protection. */
+@Configuration(proxyBeanMethods = false)
+@EnableConfigurationProperties(Intentions.class)
+class LockMistakeConfiguration implements AopInfrastructureBean {
+
+	@Bean
+	SmartInitializingSingleton distributedLockPropertyCheck(ConfigurableEnvironment environment,
+			ConfigurableListableBeanFactory beanFactory, LockProperties properties, LockSettings settings,
+			Intentions intentions, LockMistakes mistakes) {
+		return () -> {
+			List<KnownProperty> known = KnownProperty.all();
+			new PropertyNameCheck(known, environment, beanFactory, intentions).check(mistakes);
+			PropertyValueCheck values = new PropertyValueCheck(Binder.get(environment), intentions, mistakes);
+			values.checkDurations(known);
+			// A developer's machine lacks the variables of a deployment, and has no store
+			if (properties.enabled()) {
+				values.checkTexts(known);
+				values.checkApplicationName(settings.namespace());
+			}
+		};
+	}
+
+	@Bean
+	ModeConflictCheck distributedLockModeConflictCheck(LockBackends backends,
+			ObjectProvider<LockDefinitionValidator> definitions, Intentions intentions, LockMistakes mistakes) {
+		return new ModeConflictCheck(backends, definitions, intentions, mistakes);
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(JdbcTemplate.class)
+	@Import(LockTablesConfiguration.class)
+	static class Jdbc implements AopInfrastructureBean {
+
+		@Bean
+		BackendMoveCheck distributedLockBackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties,
+				LockSettings settings, LockTables tables, ObjectProvider<DataSource> dataSource,
+				@LockDataSource ObjectProvider<DataSource> lockDataSource, LockMistakes mistakes) {
+			return new BackendMoveCheck(beanFactory, properties, settings.namespace(), tables, () -> {
+				DataSource marked = lockDataSource.getIfUnique();
+				return (marked != null) ? marked : dataSource.getIfUnique();
+			}, mistakes);
+		}
+
+	}
+
+}

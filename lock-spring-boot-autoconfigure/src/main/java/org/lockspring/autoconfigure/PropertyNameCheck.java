@@ -1,0 +1,102 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import org.lockspring.assumption.LockMistakes;
+import org.springframework.aot.AotDetector;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Reports names that nothing reads, and that resemble one of our properties. */
+final class PropertyNameCheck {
+
+	private final List<KnownProperty> known;
+
+	private final ConfigurableEnvironment environment;
+
+	private final Intentions intentions;
+
+	private final PropertyCorrections corrections;
+
+	/** Expensive, and only needed once a name is suspect. */
+	private final Supplier<UsedProperties> used;
+
+	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment,
+			ConfigurableListableBeanFactory beanFactory, Intentions intentions) {
+		this.known = known;
+		this.environment = environment;
+		this.intentions = intentions;
+		this.corrections = new PropertyCorrections(known);
+		this.used = SingletonSupplier.of(() -> new UsedProperties(beanFactory, environment, known));
+	}
+
+	void check(LockMistakes mistakes) {
+		// The conditions ran at build time, so the names that they read are not known
+		if (AotDetector.useGeneratedArtifacts()) {
+			return;
+		}
+		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
+			if (source instanceof IterableConfigurationPropertySource iterable) {
+				iterable.stream().toList().forEach((name) -> check(source, name, mistakes));
+			}
+		}
+	}
+
+	private void check(ConfigurationPropertySource source, ConfigurationPropertyName name, LockMistakes mistakes) {
+		PropertyWords words = PropertyWords.of(name);
+		if (!words.letters().contains("lock") || this.intentions.coversProperty(words)
+				|| this.known.stream().anyMatch((property) -> binds(property, source, name))) {
+			return;
+		}
+		ConfigurationProperty property = source.getConfigurationProperty(name);
+		List<KnownProperty> meant = (property != null) ? this.corrections.of(words, property.getValue()) : List.of();
+		if (meant.isEmpty()) {
+			return;
+		}
+		boolean variable = isEnvironment(source);
+		String subject = spell(name.chop(words.size()), variable);
+		if (meant.stream().anyMatch((each) -> PropertyWords.of(each.name()).equals(words))) {
+			mistakes.report(subject, "it takes one value and no list, so it is ignored",
+					"Write one value, with commas between the addresses of servers");
+		}
+		else if (!this.used.get().contains(words, variable)) {
+			mistakes.report(subject, "there is no such property, so the locks ignore it",
+					"Write %s. If the name is your application's own, add it to lock.intended.properties"
+						.formatted(meant.stream()
+							.map((each) -> spell(each.name(), variable))
+							.collect(Collectors.joining(" or "))));
+		}
+	}
+
+	/** Return whether the binder takes the value of a property from a name. */
+	private static boolean binds(KnownProperty property, ConfigurationPropertySource source,
+			ConfigurationPropertyName name) {
+		if (!isEnvironment(source)) {
+			return property.name().equals(name) || (property.hasElements() && property.name().isAncestorOf(name));
+		}
+		PropertyWords words = PropertyWords.of(name);
+		PropertyWords ours = PropertyWords.of(property.name());
+		return property.hasElements() ? words.isWithin(ours)
+				: words.letters().equals(ours.letters()) && source.getConfigurationProperty(property.name()) != null;
+	}
+
+	private static boolean isEnvironment(ConfigurationPropertySource source) {
+		return source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+	}
+
+	private static String spell(ConfigurationPropertyName name, boolean variable) {
+		return variable ? String.join("_", PropertyWords.of(name).elements()).toUpperCase(Locale.ROOT)
+				: name.toString();
+	}
+
+}

@@ -1,0 +1,184 @@
+package org.lockspring.autoconfigure;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+import javax.sql.DataSource;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.jdbc.LockTraces;
+import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.sql.LockTables;
+import org.lockspring.testing.MariaDbServer;
+import org.lockspring.testing.PostgresServer;
+import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.UsesServer;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Locks that move to another store because the class path has changed. */
+@UsesServer({ "h2", "redis" })
+class BackendMoveTests {
+
+	private DataSource database = new DriverManagerDataSource(
+			"jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+
+	private final ApplicationContextRunner withDatabase = new ApplicationContextRunner()
+		.withConfiguration(AutoConfigurations.of(DataSourceTransactionManagerAutoConfiguration.class,
+				LockAutoConfiguration.class, LockFencingAutoConfiguration.class, LocalLockAutoConfiguration.class))
+		.withBean(DataSource.class, () -> this.database)
+		.withPropertyValues("lock.tables.initialize=always", "lock.namespace=" + UUID.randomUUID());
+
+	private final ApplicationContextRunner withRedis = this.withDatabase
+		.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
+		.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port());
+
+	private static void lock(ApplicationContextRunner runner, LockMode mode) {
+		runner.run((context) -> context.getBean(LockTemplate.class)
+			.execute(LockRequest.of("k").withMode(mode), (lease) -> null));
+	}
+
+	private static List<String> reports(ApplicationContextRunner runner, String... properties) {
+		List<String> reports = new ArrayList<>();
+		runner.withPropertyValues(properties).run((context) -> reports.addAll(ReportedMistakes.of(context)));
+		return reports;
+	}
+
+	@Test
+	void addingRedisIsReportedAndStillMovesTheLocks() {
+		lock(this.withDatabase, LockMode.EFFICIENCY);
+		this.withRedis.run((context) -> {
+			assertThat(ReportedMistakes.of(context)).singleElement()
+				.asString()
+				.contains("now in 'redis'", "had them in 'jdbc'",
+						"set lock.efficiency.backend=jdbc and lock.correctness.backend=jdbc",
+						"set lock.efficiency.backend=redis and lock.correctness.backend=redis");
+			assertThat(context.getBean(LockBackends.class).efficiency().name()).isEqualTo("redis");
+		});
+		this.withRedis.withPropertyValues("lock.on-mistake=fail")
+			.run((context) -> assertThat(context).getFailure().isInstanceOf(InvalidLockDefinitionException.class));
+	}
+
+	@Test
+	void removingRedisIsReportedForCorrectness() {
+		lock(this.withRedis, LockMode.CORRECTNESS);
+		assertThat(reports(this.withDatabase)).singleElement()
+			.asString()
+			.startsWith("lock.correctness.backend: ")
+			.contains("now in 'jdbc'", "had them in 'redis'", "DELETE FROM lock_fence WHERE namespace = 'redis'");
+	}
+
+	@Test
+	void losingThePropertyOfTransactionLocksIsReported() {
+		lock(this.withRedis.withPropertyValues("lock.correctness.backend=transaction"), LockMode.CORRECTNESS);
+		assertThat(reports(this.withRedis, "lock.correctness.backend=transaction")).isEmpty();
+		assertThat(reports(this.withRedis)).singleElement()
+			.asString()
+			.contains("set lock.correctness.backend=transaction");
+	}
+
+	@Test
+	void onlyModesWithoutAPropertyAreReported() {
+		lock(this.withDatabase, LockMode.EFFICIENCY);
+		assertThat(reports(this.withRedis, "lock.correctness.backend=redis")).singleElement()
+			.asString()
+			.startsWith("lock.efficiency.backend: ");
+	}
+
+	@Test
+	void deliberateChoiceIsNotReported() {
+		lock(this.withDatabase, LockMode.CORRECTNESS);
+		assertThat(reports(this.withRedis, "lock.efficiency.backend=redis", "lock.correctness.backend=redis"))
+			.isEmpty();
+		assertThat(reports(this.withRedis, "lock.enabled=false")).isEmpty();
+		assertThat(reports(this.withDatabase.withBean(MemoryLockBackend.class))).isEmpty();
+	}
+
+	@Test
+	void locksThatStayAreNotReported() {
+		lock(this.withRedis, LockMode.CORRECTNESS);
+		assertThat(reports(this.withRedis)).isEmpty();
+		lock(this.withDatabase.withPropertyValues("lock.namespace=other"), LockMode.CORRECTNESS);
+		assertThat(reports(this.withDatabase, "lock.namespace=other")).isEmpty();
+		assertThat(reports(this.withRedis)).isEmpty();
+	}
+
+	@Test
+	void databaseThatNeverRespondsDoesNotStopTheApplication() {
+		CompletableFuture<Void> started = new CompletableFuture<>();
+		this.database = new DelegatingDataSource(this.database) {
+
+			@Override
+			public Connection getConnection() throws SQLException {
+				started.join();
+				throw new SQLException("Down");
+			}
+
+		};
+		try {
+			assertThat(reports(this.withRedis, "lock.tables.initialize=never", "lock.on-mistake=fail")).isEmpty();
+		}
+		finally {
+			started.complete(null);
+		}
+	}
+
+	@Test
+	void tablesAreFoundInH2() {
+		assertTablesAreFound();
+	}
+
+	@Test
+	@Tag("slow")
+	@UsesServer("postgresql")
+	void tablesAreFoundInPostgres() {
+		this.database = PostgresServer.freshDatabase();
+		assertTablesAreFound();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	@Tag("slow")
+	@UsesServer("mariadb")
+	void tablesAreFoundInMariaDb(boolean mysqlDriver) {
+		this.database = mysqlDriver ? MariaDbServer.mysqlDriverDataSource() : MariaDbServer.freshDatabase();
+		assertTablesAreFound();
+	}
+
+	private void assertTablesAreFound() {
+		// A statement on a missing table would throw
+		assertThat(LockTraces.read(this.database, LockTables.DEFAULT, Duration.ofSeconds(20),
+				(traces) -> Optional.of(traces.hasEntries("a:{") || !traces.tokenOrigins("a:{").isEmpty())))
+			.contains(false);
+		lock(this.withDatabase, LockMode.EFFICIENCY);
+		assertThat(reports(this.withRedis)).hasSize(1);
+		String schema = "Locks" + UUID.randomUUID().toString().substring(0, 8);
+		new JdbcTemplate(this.database).execute("CREATE SCHEMA " + schema);
+		String[] renamed = { "lock.tables.schema=" + schema, "lock.tables.prefix=App_" };
+		lock(this.withRedis.withPropertyValues(renamed), LockMode.CORRECTNESS);
+		assertThat(reports(this.withRedis, renamed)).isEmpty();
+		assertThat(reports(this.withDatabase, renamed)).singleElement().asString().contains(schema + ".App_fence");
+	}
+
+}

@@ -1,0 +1,22 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+
+import org.lockspring.assumption.LockMistakes;
+import org.springframework.context.ApplicationContext;
+
+/** The reports of an application, as its log shows them. */
+final class ReportedMistakes {
+
+	private ReportedMistakes() {
+	}
+
+	static List<String> of(ApplicationContext context) {
+		return context.getBean(LockMistakes.class)
+			.list()
+			.stream()
+			.map((mistake) -> mistake.statement() + ". " + mistake.remedy())
+			.toList();
+	}
+
+}
