@@ -8,11 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -23,6 +20,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockMistakes;
@@ -35,6 +33,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * Reports locks that have moved to another store because the class path has changed. No
@@ -43,7 +42,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
  * @param lockDatabase where the backend 'jdbc' would have its table
  */
 record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties, String namespace, LockTables tables,
-		Supplier<@Nullable DataSource> lockDatabase,
+		Supplier<Optional<DataSource>> lockDatabase,
 		LockMistakes mistakes) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(BackendMoveCheck.class);
@@ -76,7 +75,7 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 		// While one mode uses the table, its rows say nothing about the other mode
 		if ((efficiency != null || correctness != null) && !isJdbc(backends.efficiency())
 				&& !isJdbc(backends.correctness())) {
-			DataSource database = this.lockDatabase.get();
+			DataSource database = this.lockDatabase.get().orElse(null);
 			if (database != null) {
 				searches.add(new Search(database, (traces) -> traces.hasEntries(names.prefix())
 						? Optional.of(move("jdbc", "lock_entry", efficiency, correctness)) : Optional.empty()));
@@ -126,28 +125,36 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 
 	/** Search on another thread, because a driver may wait for minutes to connect. */
 	private void run(List<Search> searches) {
-		CountDownLatch connected = new CountDownLatch(1);
-		FutureTask<Optional<Move>> search = new FutureTask<>(() -> {
-			try {
-				return find(searches, connected::countDown);
-			}
-			finally {
-				connected.countDown();
-			}
-		});
-		Thread thread = new Thread(search, "lock-backend-check");
-		thread.setDaemon(true);
-		thread.start();
+		CompletableFuture<Boolean> connected = new CompletableFuture<>();
+		SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor("lock-backend-check-");
+		executor.setDaemon(true);
+		CompletableFuture<Optional<Move>> found = CompletableFuture
+			.supplyAsync(() -> find(searches, () -> connected.complete(true)), executor)
+			.exceptionally((ex) -> {
+				logger.debug("The database does not tell where the locks have been", ex);
+				return Optional.empty();
+			});
+		if (await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
+				&& await(found, this.properties.jdbc().timeout())) {
+			found.join().ifPresent(this::report);
+		}
+		else {
+			var unused = found.thenAccept((move) -> move.ifPresent(this::reportAfterStartup));
+		}
+	}
+
+	private static boolean await(CompletableFuture<?> future, Duration timeout) {
+		return future.thenApply((result) -> true)
+			.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+			.join();
+	}
+
+	private void reportAfterStartup(Move move) {
 		try {
-			if (connected.await(CONNECTION_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
-				search.get(this.properties.jdbc().timeout().toMillis(), TimeUnit.MILLISECONDS).ifPresent(this::report);
-			}
+			report(move);
 		}
-		catch (ExecutionException | TimeoutException ex) {
-			logger.debug("The database does not tell where the locks have been", ex);
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
+		catch (InvalidLockDefinitionException ex) {
+			logger.error("The database has responded too late to stop the application. " + ex.getMessage());
 		}
 	}
 

@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
+import java.util.Optional;
 
 import javax.sql.DataSource;
 
@@ -60,10 +61,10 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 		BackendMoveCheck distributedLockBackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties,
 				LockSettings settings, LockTables tables, ObjectProvider<DataSource> dataSource,
 				@LockDataSource ObjectProvider<DataSource> lockDataSource, LockMistakes mistakes) {
-			return new BackendMoveCheck(beanFactory, properties, settings.namespace(), tables, () -> {
-				DataSource marked = lockDataSource.getIfUnique();
-				return (marked != null) ? marked : dataSource.getIfUnique();
-			}, mistakes);
+			return new BackendMoveCheck(beanFactory, properties, settings.namespace(), tables,
+					() -> Optional.ofNullable(lockDataSource.getIfUnique())
+						.or(() -> Optional.ofNullable(dataSource.getIfUnique())),
+					mistakes);
 		}
 
 	}

@@ -36,6 +36,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** Locks that move to another store because the class path has changed. */
 @UsesServer({ "h2", "redis" })
@@ -125,23 +126,35 @@ class BackendMoveTests {
 	}
 
 	@Test
-	void databaseThatNeverRespondsDoesNotStopTheApplication() {
+	void databaseThatIsDownDoesNotStopTheApplication() {
+		this.database = new DelegatingDataSource(this.database) {
+
+			@Override
+			public Connection getConnection() throws SQLException {
+				throw new SQLException("Down");
+			}
+
+		};
+		assertThat(reports(this.withRedis, "lock.tables.initialize=never", "lock.on-mistake=fail")).isEmpty();
+	}
+
+	@Test
+	void slowDatabaseIsReportedAfterStartup() {
+		lock(this.withDatabase, LockMode.EFFICIENCY);
 		CompletableFuture<Void> started = new CompletableFuture<>();
 		this.database = new DelegatingDataSource(this.database) {
 
 			@Override
 			public Connection getConnection() throws SQLException {
 				started.join();
-				throw new SQLException("Down");
+				return super.getConnection();
 			}
 
 		};
-		try {
-			assertThat(reports(this.withRedis, "lock.tables.initialize=never", "lock.on-mistake=fail")).isEmpty();
-		}
-		finally {
+		this.withRedis.withPropertyValues("lock.tables.initialize=never", "lock.on-mistake=fail").run((context) -> {
 			started.complete(null);
-		}
+			await().until(() -> ReportedMistakes.of(context).size() == 1);
+		});
 	}
 
 	@Test
