@@ -65,6 +65,12 @@ class StandardDialectTests {
 
 		@Test
 		@Override
+		@Disabled("A transaction locks the whole table")
+		public void runsOfDifferentKeysAreIndependent() {
+		}
+
+		@Test
+		@Override
 		public void busyLockIsRefusedAfterTheWaitTimeAndTheTransactionContinues() {
 			// The state of its timeout belongs to the class 'transaction rollback'
 			assertThatExceptionOfType(AssertionError.class)

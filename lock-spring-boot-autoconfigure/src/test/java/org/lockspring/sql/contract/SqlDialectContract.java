@@ -395,14 +395,24 @@ public abstract class SqlDialectContract {
 	@Test
 	public void runOfAnotherScheduleWaitsForTheFirstAndSeesIt() {
 		Runnable commit = this.rivals.pause((pause) -> onceInAnyPeriod("key", "2030-01-01T06:00:00Z", pause));
-		assertThat(this.rivals.<Boolean>call(() -> onceInAnyPeriod("kez", "2030-01-01T05:00:00Z", () -> {
-		}))).as("another key").isTrue();
 		Future<Boolean> second = this.rivals
 			.start(() -> onceInAnyPeriod("key", "2030-01-01T05:00:00Z", () -> this.database.write(1)));
 		Rivals.assertWaits(second);
 		commit.run();
 		assertThat(Rivals.result(second)).isFalse();
 		assertThat(this.database.written()).isEmpty();
+	}
+
+	@Test
+	public void runsOfDifferentKeysAreIndependent() {
+		// Its deleted row may be in the index still
+		onceInAnyPeriod("key", "2031-01-01T06:00:00Z", () -> this.database.write(1));
+		Runnable commit = this.rivals.pause((pause) -> onceInAnyPeriod("key", "2030-01-01T06:00:00Z", pause));
+		for (String key : List.of("kex", "kez")) {
+			assertThat(this.rivals.<Boolean>call(() -> onceInAnyPeriod(key, "2030-01-01T05:00:00Z", () -> {
+			}))).isTrue();
+		}
+		commit.run();
 		assertThat(this.database.runs().firstName(NAMES.of("key") + " ")).isEqualTo(NAMES.of("kez"));
 	}
 
