@@ -19,6 +19,11 @@ import org.springframework.core.annotation.AliasFor;
  * election has the ttl {@code lock.ttl}. To choose another one, declare a
  * {@code LeaderElection} bean for the name.
  * <p>
+ * At startup, a call waits until the first election is decided, at most for
+ * {@code lock.leader.first-election-timeout}. If all methods of an election are
+ * {@code @Scheduled}, an instance that schedules none of them stands only during a call
+ * and for five seconds after it.
+ * <p>
  * The method must do its work before it returns. Several threads of the leader can run it
  * at the same time: add {@link DistributedLock} to prevent that. As with that annotation,
  * a call on {@code this} bypasses the check, and a definition that cannot work stops the

@@ -140,6 +140,19 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	}
 
 	/**
+	 * Return the {@link LeaderOnly} methods of an election. Creates no bean.
+	 * @param election the name of the election
+	 * @return the methods
+	 * @throws org.lockspring.InvalidLockDefinitionException if a definition cannot work
+	 */
+	public List<Method> leaderMethods(String election) {
+		return methods().filter((method) -> {
+			PlannedLock leadership = method.leadership();
+			return leadership != null && leadership.request().key().equals(election);
+		}).map(LockedMethod::method).toList();
+	}
+
+	/**
 	 * Return the types of the parameters of all locked methods. Creates no bean.
 	 * @return the types by the method's name in messages, for example
 	 * {@code OrderService#ship(Order)}

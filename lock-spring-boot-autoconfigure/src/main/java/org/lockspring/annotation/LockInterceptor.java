@@ -143,7 +143,8 @@ final class LockInterceptor implements MethodInterceptor {
 			.findFirst()
 			.orElseThrow(
 					() -> new IllegalStateException(("There is no election of the leader '%s': the application has "
-							+ "not started yet, or it did not know the type of this bean then. Declare a LeaderElection bean")
+							+ "not started yet, or it did not know the type of this bean then. Call the method from a "
+							+ "listener of the ApplicationReadyEvent or, in the second case, declare a LeaderElection bean")
 						.formatted(name))));
 	}
 

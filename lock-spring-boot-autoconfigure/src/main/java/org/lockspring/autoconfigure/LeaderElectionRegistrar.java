@@ -1,6 +1,8 @@
 package org.lockspring.autoconfigure;
 
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -10,20 +12,46 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.leader.ApplicationElections;
+import org.lockspring.leader.Candidacy;
 import org.lockspring.leader.LeaderElection;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
 
 /**
  * Registers a {@link LeaderElection} for each name that {@link LeaderOnly} methods use,
- * unless the application has declared one. The application context starts and stops it.
+ * unless the application has declared one, and applies the properties to all of them. The
+ * application context starts and stops them.
  */
-record LeaderElectionRegistrar(LockDefinitionValidator definitions, ConfigurableListableBeanFactory beanFactory,
-		ApplicationEventPublisher events) implements SmartInitializingSingleton, AopInfrastructureBean {
+@EnableConfigurationProperties(LockLeaderProperties.class)
+final class LeaderElectionRegistrar implements SmartInitializingSingleton, SmartLifecycle, AopInfrastructureBean {
+
+	private final LockDefinitionValidator definitions;
+
+	private final ConfigurableListableBeanFactory beanFactory;
+
+	private final ApplicationContext context;
+
+	private final LockLeaderProperties properties;
+
+	private volatile @Nullable ApplicationElections elections;
+
+	private volatile boolean running;
+
+	LeaderElectionRegistrar(LockDefinitionValidator definitions, ConfigurableListableBeanFactory beanFactory,
+			ApplicationContext context, LockLeaderProperties properties) {
+		this.definitions = definitions;
+		this.beanFactory = beanFactory;
+		this.context = context;
+		this.properties = properties;
+	}
 
 	@Override
 	public void afterSingletonsInstantiated() {
@@ -36,11 +64,98 @@ record LeaderElectionRegistrar(LockDefinitionValidator definitions, Configurable
 		}
 		declared.values()
 			.forEach((election) -> this.beanFactory.getBean(LockBackends.class).require(election.getRequest().mode()));
+		ApplicationElections installed = ApplicationElections.install(this.context);
+		configure(installed);
+		if (this.properties.checkListeners()) {
+			installed.listenersWithoutElection()
+				.forEach((listener, condition) -> reportListener(listener, condition, installed.names()));
+		}
+		this.elections = installed;
+	}
+
+	/** The elections of a parent context follow the decisions of that context. */
+	private void configure(ApplicationElections installed) {
+		LeaderCandidacies candidacies = new LeaderCandidacies(this.beanFactory, this.properties);
+		Set<String> names = new TreeSet<>();
+		this.beanFactory.getBeansOfType(LeaderElection.class).forEach((bean, election) -> {
+			String name = election.getName();
+			names.add(name);
+			Candidacy candidacy = candidacies.decide(name, this.definitions.leaderMethods(name),
+					installed.hasListener(name) || mayBeInjected(bean));
+			installed.add(election, candidacy, this.properties.firstElectionTimeout());
+		});
+		for (String name : this.properties.excluded()) {
+			// Instances without any election may share their properties with the others
+			if (!names.isEmpty() && !names.contains(name)) {
+				LockMistakes.of(this.beanFactory)
+					.report("lock.leader.excluded",
+							"no election is named '%s', so the entry keeps this instance out of none".formatted(name),
+							"Write one of %s, or remove the entry".formatted(names));
+			}
+		}
+	}
+
+	/** With lazy initialization, the beans that use an election do not exist yet. */
+	private boolean mayBeInjected(String bean) {
+		return this.beanFactory.getDependentBeans(bean).length > 0 || (this.beanFactory.containsBeanDefinition(bean)
+				&& this.beanFactory.getBeanDefinition(bean).isLazyInit());
+	}
+
+	private void reportListener(String listener, String condition, Set<String> names) {
+		String problem = names.isEmpty() ? "the application has no election"
+				: "its condition \"%s\" matches none of the elections %s".formatted(condition, names);
+		LockMistakes.of(this.beanFactory)
+			.report(listener, problem + ", so the listener is never called",
+					(names.isEmpty() ? "Declare" : "Correct the name in the condition, or declare")
+							+ " a LeaderElection bean. If the election is created later, set "
+							+ "lock.leader.check-listeners=false");
+	}
+
+	/**
+	 * From now on, all beans and listeners exist. Beans of earlier phases than the
+	 * elections, such as a web server, can therefore start an election with a call.
+	 */
+	@Override
+	public void start() {
+		ApplicationElections installed = this.elections;
+		if (installed != null) {
+			installed.calledTooEarly().forEach(this::reportEarlyCall);
+			installed.allowEarlyStart(true);
+		}
+		this.running = true;
+	}
+
+	private void reportEarlyCall(String name) {
+		LockMistakes.of(this.beanFactory)
+			.report("Election '" + name + "'",
+					"work of the leader was called while the beans were being created, for example by a "
+							+ "@PostConstruct method. No election runs then, so every instance skips the call",
+					"Call it from a listener of the ApplicationReadyEvent or of the LeadershipGrantedEvent. If the "
+							+ "skip is intended, call it only if LeaderElection.isRunning()");
+	}
+
+	@Override
+	public void stop() {
+		ApplicationElections installed = this.elections;
+		if (installed != null) {
+			installed.allowEarlyStart(false);
+		}
+		this.running = false;
+	}
+
+	@Override
+	public boolean isRunning() {
+		return this.running;
+	}
+
+	@Override
+	public int getPhase() {
+		return Integer.MIN_VALUE;
 	}
 
 	private LeaderElection register(LockRequest request) {
 		LeaderElection election = new LeaderElection(request, this.beanFactory.getBean(LockTemplate.class),
-				this.events);
+				this.context);
 		this.beanFactory.registerSingleton("distributedLockLeaderElection:" + request.key(), election);
 		return election;
 	}

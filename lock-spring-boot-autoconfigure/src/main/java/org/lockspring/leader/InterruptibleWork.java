@@ -33,6 +33,22 @@ final class InterruptibleWork {
 		}
 	}
 
+	/** Run a part on this thread, which is interrupted at once if the work has ended. */
+	void runEvenIfEnded(Runnable part) {
+		synchronized (this) {
+			this.threads.add(Thread.currentThread());
+			if (this.ended) {
+				Thread.currentThread().interrupt();
+			}
+		}
+		try {
+			part.run();
+		}
+		finally {
+			leave();
+		}
+	}
+
 	private synchronized boolean begin() {
 		return !this.ended && this.threads.add(Thread.currentThread());
 	}

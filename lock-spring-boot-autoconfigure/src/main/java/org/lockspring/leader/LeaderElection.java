@@ -1,7 +1,11 @@
 package org.lockspring.leader;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -16,17 +20,19 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.core.NestedExceptionUtils;
+import org.springframework.util.Assert;
 
 /**
  * Takes part in the election of one leader among all instances. The leader is the
  * instance that holds the lock {@code leader:<name>}, which is renewed for as long as the
  * instance runs. As a bean, an election begins when the application has started. When the
- * application begins to shut down, another instance takes over at once.
+ * application begins to shut down, another instance takes over at once. The properties
+ * {@code lock.leader.*} apply to beans, and can keep this instance out of the election.
  * <p>
  * If the store does not renew the lease, the leadership ends <em>before</em> another
  * instance can be elected: when a quarter of the ttl is left (a quarter of the session,
@@ -54,6 +60,31 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 
 	private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
+	/**
+	 * The first attempt only has to find out whether another instance leads. It waits a
+	 * little, because instances that start together can split the votes of a quorum.
+	 */
+	private static final Duration FIRST_WAIT_TIME = Duration.ofMillis(200);
+
+	private static final Duration FIRST_ELECTION_TIMEOUT = Duration.ofSeconds(10);
+
+	/** Several times the longest pause between two requests of a waiting instance. */
+	private static final Duration ABSENCE = Duration.ofSeconds(5);
+
+	/**
+	 * For how long an instance that only stands during calls stays after one. A trigger
+	 * that reaches all instances at nearly the same time must run on only one.
+	 */
+	private static final Duration LINGER = Duration.ofSeconds(5);
+
+	private static final Duration RELEASE_POLL_INTERVAL = Duration.ofMillis(100);
+
+	/**
+	 * All elections of the process. Their events cannot refer to them, and not all of
+	 * them are beans.
+	 */
+	private static final Set<LeaderElection> instances = Collections.newSetFromMap(new WeakHashMap<>());
+
 	private final String name;
 
 	private final LockRequest request;
@@ -64,15 +95,37 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 
 	private final LeaderTimer timer;
 
-	/** The wait for the leadership; {@code null} unless the election runs. */
-	private volatile @Nullable InterruptibleWork campaign;
+	private volatile Candidacy candidacy = Candidacy.PERMANENT;
+
+	private Duration firstElectionTimeout = FIRST_ELECTION_TIMEOUT;
+
+	private volatile boolean running;
+
+	/** Whether a call may start the election. */
+	private volatile boolean earlyStart;
+
+	/** The threads whose calls were skipped before the first start. */
+	private final Set<Thread> earlyCallers = Collections.newSetFromMap(new WeakHashMap<>());
+
+	private boolean neverStarted = true;
+
+	/** The calls under way, if this instance only stands during calls. */
+	private int calls;
+
+	private long endedCalls;
+
+	/** {@code null} unless this instance stands. */
+	private volatile @Nullable Campaign campaign;
 
 	private volatile @Nullable Leadership leadership;
+
+	/** Outlives its leadership, because a multicaster may deliver the event late. */
+	private volatile @Nullable Announcement announcement;
 
 	/** Completes when the latest campaign has ended. */
 	private CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
 
-	/** Runs the campaign and the listeners. */
+	/** Runs the campaign and publishes the events. */
 	private volatile @Nullable Thread thread;
 
 	/** Whether the latest attempt has failed. Only the thread of the campaign uses it. */
@@ -103,6 +156,52 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 		this.template = template;
 		this.events = events;
 		this.timer = timer;
+		synchronized (instances) {
+			instances.add(this);
+		}
+	}
+
+	private static List<LeaderElection> all() {
+		synchronized (instances) {
+			return List.copyOf(instances);
+		}
+	}
+
+	/** Return the names of the elections that have a publisher. */
+	static List<String> publishingTo(ApplicationEventPublisher events) {
+		return all().stream()
+			.filter((election) -> election.events.equals(events))
+			.map(LeaderElection::getName)
+			.toList();
+	}
+
+	/** Return who published an event; {@code null} if no election did. */
+	static @Nullable Announcement announcementOf(LeadershipGrantedEvent event) {
+		for (LeaderElection election : all()) {
+			Announcement latest = election.announcement;
+			if (latest != null && latest.isOf(event)) {
+				return latest;
+			}
+		}
+		return null;
+	}
+
+	synchronized void configure(Candidacy candidacy, Duration firstElectionTimeout) {
+		// An application that has started the election itself has work for it
+		this.candidacy = (this.running && candidacy == Candidacy.DURING_CALLS) ? Candidacy.PERMANENT : candidacy;
+		this.firstElectionTimeout = firstElectionTimeout;
+		if (candidacy == Candidacy.NONE) {
+			endCampaign();
+		}
+	}
+
+	synchronized void allowEarlyStart(boolean allowed) {
+		this.earlyStart = allowed && !this.running;
+	}
+
+	/** Return, only once, whether the current thread has called before the start. */
+	synchronized boolean wasCalledTooEarly() {
+		return this.earlyCallers.remove(Thread.currentThread());
 	}
 
 	/**
@@ -122,9 +221,10 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	}
 
 	/**
-	 * Return whether this instance leads. The answer does not need the store. It can be
-	 * outdated if the process stalls right after it, so prefer {@link #execute} for work
-	 * that no other instance may do at the same time.
+	 * Return whether this instance leads. The answer does not need the store, and does
+	 * not wait for the first election. It can be outdated if the process stalls right
+	 * after it, so prefer {@link #execute} for work that no other instance may do at the
+	 * same time.
 	 * @return {@code false} also before the start and after the end of the application
 	 */
 	public boolean isLeader() {
@@ -136,6 +236,11 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	 * Run a callback if this instance leads. While it runs, {@link CurrentLock} has the
 	 * lease with the fencing token, and its transactions are fenced as under any other
 	 * lock.
+	 * <p>
+	 * After the start, a call waits until this instance knows whether it leads. The wait
+	 * ends 10 seconds after the start at the latest
+	 * ({@code lock.leader.first-election-timeout}), or with an interrupt, which stays
+	 * set.
 	 * @param callback the callback
 	 * @param <T> the type of the result
 	 * @param <E> the type of the callback's exception
@@ -145,10 +250,14 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	 * @throws org.lockspring.LockOutcomeUnknownException as
 	 * {@link org.lockspring.core.LockOperations#execute}
 	 */
-	@SuppressWarnings("NullAway") // it does not see that a callback may return null
 	public <T, E extends Throwable> Optional<T> execute(LockCallback<@Nullable T, E> callback) throws E {
-		Leadership current = this.leadership;
-		if (current == null || !current.isCurrent()) {
+		return call(callback, false);
+	}
+
+	@SuppressWarnings("NullAway") // it does not see that a callback may return null
+	private <T, E extends Throwable> Optional<T> executeAs(Leadership current, LockCallback<@Nullable T, E> callback)
+			throws E {
+		if (!current.isCurrent()) {
 			return Optional.empty();
 		}
 		AtomicBoolean begun = new AtomicBoolean();
@@ -180,15 +289,110 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	 * @throws E if the callback throws it
 	 */
 	public <T, E extends Throwable> Optional<T> executeInterruptibly(LockCallback<@Nullable T, E> callback) throws E {
+		return call(callback, true);
+	}
+
+	private <T, E extends Throwable> Optional<T> call(LockCallback<@Nullable T, E> callback, boolean interruptible)
+			throws E {
+		// The election would wait for a thread that waits for the election
+		boolean mayWait = !isOwnThread();
+		boolean counted = mayWait && (!this.running || this.candidacy == Candidacy.DURING_CALLS) && beginCall();
+		try {
+			Campaign standing = this.campaign;
+			if (mayWait && standing != null) {
+				standing.awaitDecision();
+			}
+			Leadership current = this.leadership;
+			if (current == null) {
+				return Optional.empty();
+			}
+			Optional<T> result = interruptible ? current.work().<Optional<T>, E>run(() -> executeAs(current, callback))
+					: executeAs(current, callback);
+			return (result != null) ? result : Optional.empty();
+		}
+		finally {
+			if (counted) {
+				endCall();
+			}
+		}
+	}
+
+	/** Start what a call needs, and return whether it must {@link #endCall() end}. */
+	private synchronized boolean beginCall() {
+		if (this.earlyStart) {
+			start();
+		}
+		else if (this.neverStarted) {
+			this.earlyCallers.add(Thread.currentThread());
+		}
+		if (!this.running || this.candidacy != Candidacy.DURING_CALLS) {
+			return false;
+		}
+		this.calls++;
+		beginCampaign(FIRST_ELECTION_TIMEOUT);
+		return true;
+	}
+
+	private synchronized void endCall() {
+		this.calls--;
+		long ended = ++this.endedCalls;
+		this.timer.schedule(LINGER.toNanos(), () -> withdrawUnlessCalledSince(ended));
+	}
+
+	private synchronized void withdrawUnlessCalledSince(long ended) {
+		if (this.calls == 0 && this.endedCalls == ended) {
+			endCampaign();
+		}
+	}
+
+	private boolean isOwnThread() {
+		Announcement latest = this.announcement;
+		return Thread.currentThread().equals(this.thread) || (latest != null && latest.isListening());
+	}
+
+	/**
+	 * Give up the leadership, and leave the next election to the other instances for five
+	 * seconds.
+	 * @return as {@link #stepDown(Duration)}
+	 */
+	public boolean stepDown() {
+		return stepDown(ABSENCE);
+	}
+
+	/**
+	 * Give up the leadership, and stand again later. Listeners are notified, and the lock
+	 * is released as soon as no work of the leader is under way. This method does not
+	 * wait for that, so the work itself may call it.
+	 * @param absence for how long after the release this instance does not stand. A
+	 * waiting instance can need a second to notice the release
+	 * @return whether this instance led; if not, the call has no effect
+	 * @throws IllegalArgumentException if the absence is not between 1 ms and 365 days
+	 */
+	public boolean stepDown(Duration absence) {
+		Assert.isTrue(absence.compareTo(Duration.ofMillis(1)) >= 0 && absence.compareTo(Duration.ofDays(365)) <= 0,
+				() -> "The absence of the leader of '%s' must be between 1ms and 365d".formatted(this.name));
 		Leadership current = this.leadership;
-		Optional<T> result = (current != null) ? current.work().<Optional<T>, E>run(() -> execute(callback)) : null;
-		return (result != null) ? result : Optional.empty();
+		if (current == null || !current.isCurrent()) {
+			return false;
+		}
+		current.stepDown(absence);
+		return true;
 	}
 
 	@Override
 	public synchronized void start() {
+		if (this.candidacy == Candidacy.PERMANENT) {
+			beginCampaign(this.firstElectionTimeout);
+		}
+		this.earlyStart = false;
+		this.neverStarted = false;
+		// Last, because a call that sees it expects the campaign
+		this.running = true;
+	}
+
+	private synchronized void beginCampaign(Duration timeout) {
 		if (this.campaign == null) {
-			InterruptibleWork started = new InterruptibleWork();
+			Campaign started = Campaign.begin(this.name, timeout, this.timer);
 			this.campaign = started;
 			this.ended = this.ended.thenRunAsync(() -> run(started), this::startThread);
 		}
@@ -216,7 +420,15 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	}
 
 	private synchronized CompletableFuture<Void> leave() {
-		InterruptibleWork stopped = this.campaign;
+		this.running = false;
+		this.earlyStart = false;
+		endCampaign();
+		// A listener that ends the election or the application cannot wait for itself
+		return isOwnThread() ? CompletableFuture.completedFuture(null) : this.ended;
+	}
+
+	private synchronized void endCampaign() {
+		Campaign stopped = this.campaign;
 		this.campaign = null;
 		if (stopped != null) {
 			stopped.end();
@@ -225,88 +437,89 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 		if (current != null) {
 			current.end();
 		}
-		// A listener that ends the election or the application cannot wait for itself
-		return (Thread.currentThread() == this.thread) ? CompletableFuture.completedFuture(null) : this.ended;
 	}
 
 	@Override
 	public boolean isRunning() {
-		return this.campaign != null;
+		return this.running;
 	}
 
-	private void run(InterruptibleWork campaign) {
+	private void run(Campaign campaign) {
 		while (!campaign.isEnded()) {
+			Leadership granted = null;
 			try (LockLease lease = acquire(campaign)) {
 				if (lease != null) {
-					lead((ManagedLease) lease, campaign);
+					granted = Leadership.begin((ManagedLease) lease, this.timer);
+					lead(granted, campaign);
 				}
 			}
 			catch (RuntimeException | Error ex) {
 				failed(ex, campaign);
 			}
+			if (granted != null && !granted.absence().isZero()) {
+				standAside(granted, campaign);
+			}
 		}
 	}
 
 	/** Return the lease of the leader; {@code null} if another instance leads. */
-	private @Nullable LockLease acquire(InterruptibleWork campaign) {
+	private @Nullable LockLease acquire(Campaign campaign) {
+		LockRequest attempt = this.request.withWaitTime(campaign.isDecided() ? WAIT_TIME : FIRST_WAIT_TIME);
 		LockLease lease = null;
 		try {
-			lease = campaign.run(() -> this.template.acquire(this.request.withWaitTime(WAIT_TIME)));
+			lease = campaign.work().run(() -> this.template.acquire(attempt));
 		}
 		catch (LockNotAcquiredException ex) {
-			// Try again
+			campaign.decide();
 		}
 		this.failing = false;
 		return lease;
 	}
 
-	private void failed(Throwable failure, InterruptibleWork campaign) {
+	private void failed(Throwable failure, Campaign campaign) {
 		if (!this.failing) {
 			logger.warn("This instance cannot lead '%s' at the moment, and tries again: %s".formatted(this.name,
 					failure.getMessage()), (failure instanceof LockException) ? null : failure);
 		}
 		this.failing = true;
-		try {
-			campaign.run(() -> {
-				this.timer.sleep(PAUSE_AFTER_FAILURE);
-				return true;
-			});
+		if (this.candidacy == Candidacy.DURING_CALLS) {
+			// Calls begin campaigns again and again, and each would wait for the timeout
+			campaign.decide();
 		}
-		catch (InterruptedException ex) {
-			// The election ends
-		}
+		campaign.pause(PAUSE_AFTER_FAILURE);
 	}
 
-	private void lead(ManagedLease lease, InterruptibleWork campaign) {
-		Leadership granted = Leadership.begin(lease, this.timer);
+	/** The other instances get their chance when the last work has released the lock. */
+	private void standAside(Leadership over, Campaign campaign) {
+		while (over.lease().acquisition().isValid() && !campaign.isEnded()) {
+			campaign.pause(RELEASE_POLL_INTERVAL);
+		}
+		campaign.pause(over.absence());
+	}
+
+	private void lead(Leadership granted, Campaign campaign) {
+		FencingToken token = granted.lease().fencingToken();
+		Announcement announced = new Announcement(new LeadershipGrantedEvent(this.name, token), granted, this.timer);
+		this.announcement = announced;
 		this.leadership = granted;
 		if (campaign.isEnded()) {
 			granted.end();
 		}
+		// Before the listeners run, which may never return
+		campaign.decide();
 		logger.info("This instance leads '%s'".formatted(this.name));
-		boolean announced = true;
-		try {
-			announced = granted.work().run(() -> {
-				this.events.publishEvent(new LeadershipGrantedEvent(this.name, lease.fencingToken()));
-				return true;
-			}) != null;
-			granted.awaitEnd();
+		announced.publish(this.events);
+		granted.ending().join();
+		granted.end();
+		this.leadership = null;
+		logger.info("This instance does not lead '%s' any longer".formatted(this.name));
+		// A listener that ignores the interrupt must not keep the news from the others
+		// until the next leader has begun
+		announced.awaitListeners(granted.margin().dividedBy(2));
+		if (announced.isPublished()) {
+			revoke(new LeadershipRevokedEvent(this.name, token));
 		}
-		catch (RuntimeException | Error ex) {
-			// The interrupt at the end of the leadership is no failure. After any other
-			// exception, this instance would keep others from leading and do nothing
-			if (!(granted.work().isEnded() && NestedExceptionUtils.getRootCause(ex) instanceof InterruptedException)) {
-				throw ex;
-			}
-		}
-		finally {
-			granted.end();
-			this.leadership = null;
-			logger.info("This instance does not lead '%s' any longer".formatted(this.name));
-			if (announced) {
-				revoke(new LeadershipRevokedEvent(this.name, lease.fencingToken()));
-			}
-		}
+		announced.finish();
 	}
 
 	private void revoke(LeadershipRevokedEvent event) {

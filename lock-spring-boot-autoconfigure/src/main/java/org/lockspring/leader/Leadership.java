@@ -1,5 +1,6 @@
 package org.lockspring.leader;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 import org.lockspring.core.ManagedLease;
@@ -25,6 +26,8 @@ final class Leadership {
 	 * quarter of the ttl, because some leases end with a session.
 	 */
 	private volatile long margin;
+
+	private volatile Duration absence = Duration.ZERO;
 
 	private Leadership(ManagedLease lease, LeaderTimer timer) {
 		this.lease = lease;
@@ -71,8 +74,27 @@ final class Leadership {
 		this.work.end();
 	}
 
-	void awaitEnd() {
-		this.end.join();
+	/** End the leadership, and leave the next election to others for a while. */
+	void stepDown(Duration absence) {
+		this.absence = absence;
+		end();
+	}
+
+	/** Return for how long this instance does not stand after the release of the lock. */
+	Duration absence() {
+		return this.absence;
+	}
+
+	/**
+	 * Return the time between the end of the leadership and that of an unrenewed lease.
+	 */
+	Duration margin() {
+		return Duration.ofNanos(this.margin);
+	}
+
+	/** Return a future that completes when the leadership ends. */
+	CompletableFuture<Void> ending() {
+		return this.end;
 	}
 
 }

@@ -6,10 +6,14 @@ import org.lockspring.fencing.FencingToken;
 /**
  * This instance has become the leader. A {@link LeadershipRevokedEvent} follows.
  * <p>
- * A listener may do the work of the leader itself: it runs on the thread of the election,
- * which is interrupted when the leadership ends. It must then return, because the revoked
- * event is published afterwards. If a listener throws an exception before, this instance
- * gives up the leadership, and a new election begins.
+ * A listener may do the work of the leader itself. Its thread is interrupted when the
+ * leadership ends, and it must then return, because it keeps the lock. If a listener
+ * throws an exception before, this instance gives up the leadership, and a new election
+ * begins.
+ * <p>
+ * With the auto-configuration, each listener has a thread of its own, and the next one
+ * begins when it has returned or has run for a second. An {@code @Async} listener is not
+ * interrupted, unless it works in {@link LeaderElection#executeInterruptibly}.
  *
  * @param name the name of the election
  * @param fencingToken the token of this leadership, larger than those of all earlier

@@ -85,6 +85,24 @@ class LeaderElectionTests {
 		assertThat(awaitLeader().terms()).hasSize(1);
 	}
 
+	/** A response that comes after the wait time does not mean that another one leads. */
+	@ParameterizedTest
+	@EnumSource
+	void firstCallWaitsForASlowStoreAndRunsOnTheLeaderOnly(SharedStore store) {
+		FaultProxy proxy = FaultProxy.to("127.0.0.1", store.port());
+		this.opened.add(proxy);
+		String address = store.address();
+		proxy.delayReplies(Duration.ofMillis(300));
+		Candidate first = connect(address.replace(String.valueOf(store.port()), String.valueOf(proxy.port())),
+				Duration.ofHours(1));
+		assertThat(first.election().execute((lease) -> true)).contains(true);
+		proxy.heal();
+		Candidate second = connect(address, Duration.ofHours(1));
+		assertThat(second.election().execute((lease) -> true)).isEmpty();
+		assertThat(first.election().stepDown()).isTrue();
+		await().until(second::isAtWork);
+	}
+
 	@ParameterizedTest
 	@EnumSource
 	void leaderThatCannotReachTheStoreStopsBeforeTheNextOneBegins(SharedStore store) {

@@ -25,6 +25,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 /** When a leadership begins and ends, with a store in memory and a virtual clock. */
@@ -40,6 +41,8 @@ class LeadershipTests {
 
 	/** The longest pause between two requests for a busy lock. */
 	private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+	private static final Duration FIRST_ATTEMPT = Duration.ofMillis(200);
 
 	private final LockstepTime time = new LockstepTime();
 
@@ -109,7 +112,7 @@ class LeadershipTests {
 		VirtualCandidate candidate = candidate();
 		candidate.backend.cutOff = true;
 		candidate.start();
-		this.time.expectAfter(Duration.ofSeconds(5), () -> warnings(output) == 1);
+		this.time.expectAfter(FIRST_ATTEMPT, () -> warnings(output) == 1);
 		candidate.backend.cutOff = false;
 		this.time.expectAfter(Duration.ofSeconds(1), candidate::isAtWork);
 	}
@@ -176,6 +179,145 @@ class LeadershipTests {
 		assertThat(events).containsExactly(new LeadershipGrantedEvent(NAME, null),
 				new LeadershipRevokedEvent(NAME, null));
 		assertThat(election.get().isRunning()).isFalse();
+	}
+
+	@Test
+	void followerStopsWaitingWhenItLearnsOfTheLeader() throws Exception {
+		startCandidate();
+		Future<Optional<Boolean>> call = startWaitingCall(startCandidate());
+		this.time.advance(FIRST_ATTEMPT);
+		assertThat(call.get()).isEmpty();
+	}
+
+	@Test
+	void callWaitsThroughAShortOutageAtTheStart() throws Exception {
+		VirtualCandidate candidate = startCutOff();
+		Future<Optional<Boolean>> call = startWaitingCall(candidate);
+		this.time.advance(Duration.ofSeconds(7));
+		candidate.backend.cutOff = false;
+		this.time.advance(Duration.ofSeconds(2));
+		assertThat(call.get()).contains(true);
+	}
+
+	@Test
+	void storeThatIsDownCostsTheTimeoutOnce(CapturedOutput output) throws Exception {
+		VirtualCandidate candidate = startCutOff();
+		Future<Optional<Boolean>> first = startWaitingCall(candidate);
+		this.time.advance(Duration.ofSeconds(9));
+		Future<Optional<Boolean>> second = startWaitingCall(candidate);
+		this.time.advance(Duration.ofSeconds(1));
+		assertThat(first.get()).isEmpty();
+		assertThat(second.get()).isEmpty();
+		// The clock stands still, so a wait would never end
+		assertThat(candidate.election.execute((lease) -> true)).isEmpty();
+		assertThat(output).containsOnlyOnce("was not decided within 10000 ms");
+	}
+
+	@Test
+	void interruptEndsTheWaitAndStaysSet() {
+		VirtualCandidate candidate = startCutOff();
+		Thread.currentThread().interrupt();
+		Optional<Boolean> result = candidate.election.executeInterruptibly((lease) -> true);
+		assertThat(Thread.interrupted()).isTrue();
+		assertThat(result).isEmpty();
+	}
+
+	@Test
+	void stopEndsTheWait() throws Exception {
+		VirtualCandidate candidate = startCutOff();
+		Future<Optional<Boolean>> call = startWaitingCall(candidate);
+		candidate.election.stop();
+		assertThat(call.get()).isEmpty();
+	}
+
+	@Test
+	void listenerDoesNotWaitForTheElectionThatItHasRestarted() {
+		AtomicReference<LeaderElection> election = new AtomicReference<>();
+		List<Optional<Boolean>> results = new CopyOnWriteArrayList<>();
+		election.set(new LeaderElection(LockRequest.of(NAME),
+				new LockTemplate(new MemoryLockBackend(), new LockSettings("app")), (event) -> {
+					if (results.isEmpty()) {
+						election.get().stop();
+						election.get().start();
+						results.add(election.get().execute((lease) -> true));
+					}
+				}));
+		election.get().configure(Candidacy.PERMANENT, Duration.ofHours(1));
+		election.get().start();
+		await().until(() -> !results.isEmpty() && election.get().isLeader());
+		assertThat(results).containsExactly(Optional.empty());
+		election.get().stop();
+	}
+
+	@Test
+	void anotherInstanceLeadsAfterAStepDown() {
+		VirtualCandidate first = startCandidate();
+		VirtualCandidate second = startCandidate();
+		assertThat(second.election.stepDown()).isFalse();
+		assertThat(first.election.stepDown()).isTrue();
+		assertThat(first.election.isLeader()).isFalse();
+		this.time.advance(Duration.ofSeconds(30));
+		assertThat(second.isAtWork()).isTrue();
+		assertThat(first.events).hasExactlyElementsOfTypes(LeadershipGrantedEvent.class, LeadershipRevokedEvent.class);
+		second.election.stop();
+		this.time.advance(POLL_INTERVAL);
+		assertThat(first.isAtWork()).isTrue();
+	}
+
+	@Test
+	void onlyInstanceLeadsAgainAfterItsAbsence() {
+		VirtualCandidate only = startCandidate();
+		assertThatIllegalArgumentException().isThrownBy(() -> only.election.stepDown(Duration.ZERO));
+		only.election.stepDown(Duration.ofMinutes(1));
+		this.time.expectAfter(Duration.ofMinutes(1), only::isAtWork);
+	}
+
+	@Test
+	void absenceBeginsWhenTheWorkUnderWayHasEnded() {
+		VirtualCandidate only = startCandidate();
+		only.election.execute((lease) -> {
+			only.election.stepDown();
+			this.time.advance(Duration.ofSeconds(30));
+			return true;
+		});
+		this.time.advance(Duration.ofSeconds(5));
+		assertThat(only.isAtWork()).isFalse();
+		this.time.advance(POLL_INTERVAL);
+		assertThat(only.isAtWork()).isTrue();
+	}
+
+	@Test
+	void instanceThatStandsDuringCallsLeavesFiveSecondsAfterTheLastOne() {
+		VirtualCandidate guest = candidate();
+		guest.election.configure(Candidacy.DURING_CALLS, Duration.ZERO);
+		guest.election.start();
+		for (int call = 0; call < 2; call++) {
+			this.time.advance(Duration.ofSeconds(3));
+			assertThat(guest.election.execute((lease) -> {
+				await().until(guest::isAtWork);
+				this.time.advance(Duration.ofSeconds(6));
+				return guest.election.isLeader();
+			})).contains(true);
+		}
+		this.time.expectAfter(Duration.ofSeconds(5), () -> !guest.election.isLeader());
+		await().until(() -> guest.events.size() == 2);
+	}
+
+	private VirtualCandidate startCutOff() {
+		VirtualCandidate candidate = candidate();
+		candidate.backend.cutOff = true;
+		candidate.start();
+		return candidate;
+	}
+
+	private static Future<Optional<Boolean>> startWaitingCall(VirtualCandidate candidate) {
+		FutureTask<Optional<Boolean>> call = new FutureTask<>(() -> candidate.election.execute((lease) -> true));
+		Thread thread = new Thread(call);
+		thread.setDaemon(true);
+		thread.start();
+		await().until(() -> call.isDone() || thread.getState() == Thread.State.WAITING);
+		assertThat(call).isNotDone();
+		return call;
 	}
 
 	private static <T> Future<T> start(Callable<T> work) {
