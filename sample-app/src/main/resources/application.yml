@@ -1,4 +1,11 @@
 lock:
+  # A definition or a property that would remove the protection stops the application.
+  on-mistake: fail
+  # Named, because the database has the traces of the other profiles' backends.
+  efficiency:
+    backend: redis
+  correctness:
+    backend: redis
   # Prefix of every lock in Redis: instances that share locks must share it.
   namespace: ledger
   # How long a crashed holder blocks others. @DistributedLock(ttl = ...) overrides it.
