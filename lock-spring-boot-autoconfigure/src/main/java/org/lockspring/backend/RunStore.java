@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
@@ -46,23 +45,21 @@ public interface RunStore {
 	/**
 	 * Run the work of a period, as the other method does. Instances with different
 	 * schedules name the same period differently, so the primary key does not exclude
-	 * them. A store should therefore ask for a rival while it keeps all other runs with
-	 * this name waiting. The default asks before the transaction begins, and forgets the
-	 * offset.
+	 * them. A store should therefore search for a rival while it keeps all other runs
+	 * with this name waiting. The default searches before the transaction begins, and
+	 * forgets the offset.
 	 * @param call the method that declares the transaction
 	 * @param run the run that begins now
-	 * @param rival reads this store, and returns a run that counts for the same period,
-	 * or {@code null}
+	 * @param rival finds a run that counts for the same period
 	 * @param work does the work, and joins the transaction. It gets no tokens
 	 * @param done returns the result if another run has done the work
 	 * @param <T> the type of the result
 	 * @return the result
 	 * @throws Throwable the exception of the work or of the transaction
 	 */
-	default <T extends @Nullable Object> T execute(TransactionLocks.Call call, StoredRun run,
-			Supplier<@Nullable LockRun> rival, TransactionLocks.Section<T> work, Function<LockRun, T> done)
-			throws Throwable {
-		LockRun other = rival.get();
+	default <T extends @Nullable Object> T execute(TransactionLocks.Call call, StoredRun run, RivalSearch rival,
+			TransactionLocks.Section<T> work, Function<LockRun, T> done) throws Throwable {
+		LockRun other = rival.in(this, run.run().key());
 		return (other != null) ? done.apply(other) : execute(call, run.run(), work, done);
 	}
 
@@ -74,8 +71,8 @@ public interface RunStore {
 	 * none
 	 * @throws InvalidLockDefinitionException if the caller has an open transaction
 	 */
-	default @Nullable LockRun add(StoredRun run, Supplier<@Nullable LockRun> rival) {
-		LockRun other = rival.get();
+	default @Nullable LockRun add(StoredRun run, RivalSearch rival) {
+		LockRun other = rival.in(this, run.run().key());
 		return (other != null) ? other : add(run.run());
 	}
 

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -22,6 +21,7 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks.Call;
@@ -74,9 +74,6 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	 * day. With a shorter retention, a row could be deleted during its period.
 	 */
 	private final boolean storesOffsets;
-
-	/** The table on the connection of an {@code add} that asks for its rival. */
-	private final ThreadLocal<@Nullable RunTable> adding = new ThreadLocal<>();
 
 	/**
 	 * Create a store. Does not connect.
@@ -142,8 +139,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	@Override
-	public <T extends @Nullable Object> T execute(Call call, StoredRun run, Supplier<@Nullable LockRun> rival,
-			Section<T> work, Function<LockRun, T> done) throws Throwable {
+	public <T extends @Nullable Object> T execute(Call call, StoredRun run, RivalSearch rival, Section<T> work,
+			Function<LockRun, T> done) throws Throwable {
 		return execute(call, () -> new Attempt(storable(run), rival), work, done);
 	}
 
@@ -178,20 +175,13 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	@Override
-	public @Nullable LockRun add(StoredRun run, Supplier<@Nullable LockRun> rival) {
+	public @Nullable LockRun add(StoredRun run, RivalSearch rival) {
 		requireNoTransaction(run.run());
 		use(run.run());
 		return call(() -> this.autoCommit.callTogether((session) -> {
 			RunTable own = new RunTable(session);
-			own.closeGate(run.run());
-			// A second connection could exhaust the pool
-			this.adding.set(own);
-			try {
-				return Optional.ofNullable(rival.get()).or(() -> Optional.ofNullable(own.add(storable(run))));
-			}
-			finally {
-				this.adding.remove();
-			}
+			return Optional.ofNullable(own.rival(run.run(), rival))
+				.or(() -> Optional.ofNullable(own.add(storable(run))));
 		})).orElse(null);
 	}
 
@@ -236,8 +226,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 	@Override
 	public List<StoredRun> latestPeriods(String name, Instant before, int limit) {
-		return call(() -> Objects.requireNonNullElseGet(this.adding.get(), this.table::obtain)
-			.latestPeriods(name, before, limit));
+		return call(() -> this.table.obtain().latestPeriods(name, before, limit));
 	}
 
 	@Override
@@ -309,11 +298,11 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		private final StoredRun stored;
 
 		/** Is {@code null} if the primary key is enough. */
-		private final @Nullable Supplier<@Nullable LockRun> rival;
+		private final @Nullable RivalSearch rival;
 
 		private final long start = System.nanoTime();
 
-		Attempt(StoredRun stored, @Nullable Supplier<@Nullable LockRun> rival) {
+		Attempt(StoredRun stored, @Nullable RivalSearch rival) {
 			this.run = stored.run();
 			this.stored = stored;
 			this.rival = rival;
@@ -345,17 +334,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		}
 
 		private @Nullable LockRun add(RunTable table) {
-			LockRun found = null;
-			if (this.rival != null) {
-				table.closeGate(this.run);
-				try {
-					found = this.rival.get();
-				}
-				catch (LockUnavailableException ex) {
-					// The caller tells conflicts from other failures
-					throw (ex.getCause() instanceof DataAccessException cause) ? cause : ex;
-				}
-			}
+			LockRun found = (this.rival != null) ? table.rival(this.run, this.rival) : null;
 			return (found != null) ? found : table.begin(this.stored);
 		}
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
@@ -73,12 +74,14 @@ record RunTable(JdbcSession session) {
 
 	/**
 	 * Keep other runs with the name of a run waiting until the open transaction ends,
-	 * whatever their period is. The key of a deleted row stays locked.
+	 * whatever their period is, and then search for its rival.
 	 */
-	void closeGate(LockRun run) {
+	@Nullable LockRun rival(LockRun run, RivalSearch search) {
+		// The key of a deleted row stays locked
 		Map<String, ?> row = row(run, "period", GATE);
 		this.session.insertUnlessPresent("{run_insert}", row);
 		this.session.update("DELETE FROM lock_run" + ROW, row);
+		return search.choice().apply(latestPeriods(run.key(), search.before(), search.limit()));
 	}
 
 	/**

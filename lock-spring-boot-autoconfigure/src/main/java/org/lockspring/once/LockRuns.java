@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
@@ -16,6 +15,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.backend.StoredRun;
@@ -197,14 +197,14 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 			return job.repeatFailed() ? this.store.execute(call, run, work, skipped)
 					: executeAdded(run, this.store.add(run), work, skipped);
 		}
+		RivalSearch rival = this.history.preventing(job, period);
 		// Most calls of a polled job end here, without a transaction
-		LockRun settled = Optional.ofNullable(this.history.preventing(name, job, period))
+		LockRun settled = Optional.ofNullable(rival.in(this.store, name))
 			.orElseGet(() -> beforeFirstTick(name, job, period));
 		if (settled != null) {
 			return skipped.apply(settled);
 		}
 		StoredRun run = period.run(name, Outcome.STARTED, this.instance, now);
-		Supplier<@Nullable LockRun> rival = () -> this.history.preventing(name, job, period);
 		return job.repeatFailed() ? this.store.execute(call, run, rival, work, skipped)
 				: executeAdded(run.run(), this.store.add(run, rival), work, skipped);
 	}

@@ -156,7 +156,7 @@ final class MissedPeriods {
 
 	private boolean record(RunPeriod period, Instant now) {
 		return this.store.add(period.run(this.name, Outcome.MISSED, this.instance, now),
-				() -> this.history.settling(this.name, this.job, period)) == null;
+				this.history.settling(this.job, period)) == null;
 	}
 
 	private void log(List<RunPeriod> missed, List<StoredRun> runs) {

@@ -8,8 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 
-import org.jspecify.annotations.Nullable;
-import org.lockspring.LockRun;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
 
@@ -41,9 +40,15 @@ final class RunHistory {
 	 * perhaps for the next; the latest first.
 	 */
 	List<StoredRun> until(String name, OnceJob job, RunPeriod period) {
-		// On an instance with another schedule, the same period may begin much later
-		Instant limit = job.periods().after(period).end().toInstant().plus(Duration.ofDays(1));
-		return this.store.latestPeriods(name, limit, LATEST).stream().filter((run) -> isOwn(run, job)).toList();
+		return this.store.latestPeriods(name, limit(job, period), LATEST)
+			.stream()
+			.filter((run) -> isOwn(run, job))
+			.toList();
+	}
+
+	/** On an instance with another schedule, the same period may begin much later. */
+	private static Instant limit(OnceJob job, RunPeriod period) {
+		return job.periods().after(period).end().toInstant().plus(Duration.ofDays(1));
 	}
 
 	/** The runs of another method with the same key are not those of an old schedule. */
@@ -53,28 +58,29 @@ final class RunHistory {
 				|| all.stream().noneMatch((other) -> other.hasPeriodOf(run));
 	}
 
-	/** Return the run that counts for a period; {@code null} if there is none. */
-	@Nullable LockRun settling(String name, OnceJob job, RunPeriod period) {
-		return find(name, job, period, (run, match) -> match.equals(period));
+	/** Return the search for a run that counts for a period. */
+	RivalSearch settling(OnceJob job, RunPeriod period) {
+		return search(job, period, (run, match) -> match.equals(period));
 	}
 
 	/**
-	 * Return the run because of which the work of the current period is not to be done.
-	 * If the tick has moved to a later time, a run can count for the next period already.
+	 * Return the search for a run because of which the work of the current period is not
+	 * to be done. If the tick has moved to a later time, a run can count for the next
+	 * period already.
 	 */
-	@Nullable LockRun preventing(String name, OnceJob job, RunPeriod current) {
-		return find(name, job, current, (run, match) -> match.equals(current)
+	RivalSearch preventing(OnceJob job, RunPeriod current) {
+		return search(job, current, (run, match) -> match.equals(current)
 				|| (match.begin().isAfter(current.begin()) && run.begin().isBefore(current.end().toInstant())));
 	}
 
-	private @Nullable LockRun find(String name, OnceJob job, RunPeriod period,
-			BiPredicate<StoredRun, RunPeriod> counts) {
-		return until(name, job, period).stream()
-			.filter((stored) -> stored.run().period().equals(period.name())
-					|| counts.test(stored, PeriodMatch.of(stored, job.periods())))
-			.map(StoredRun::run)
-			.findFirst()
-			.orElse(null);
+	private RivalSearch search(OnceJob job, RunPeriod period, BiPredicate<StoredRun, RunPeriod> counts) {
+		return new RivalSearch(limit(job, period), LATEST,
+				(runs) -> runs.stream()
+					.filter((stored) -> stored.run().period().equals(period.name())
+							|| (isOwn(stored, job) && counts.test(stored, PeriodMatch.of(stored, job.periods()))))
+					.map(StoredRun::run)
+					.findFirst()
+					.orElse(null));
 	}
 
 }

@@ -40,6 +40,7 @@ import org.lockspring.annotation.OnBusy;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
 import org.lockspring.once.LockRuns;
@@ -299,7 +300,7 @@ abstract class WorkOnceContract {
 			Instant begin = now.minus(runs.size(), ChronoUnit.DAYS);
 			runs.add(new StoredRun(new LockRun("jobs:{zones}", begin.toString(), begin.plus(1, ChronoUnit.DAYS),
 					Outcome.COMMITTED, "first", begin, Duration.ZERO), offset));
-			assertThat(store.add(runs.get(runs.size() - 1), () -> null)).isNull();
+			assertThat(store.add(runs.get(runs.size() - 1), new RivalSearch(now, 1, (found) -> null))).isNull();
 		}
 		store.add(new LockRun("jobs:{zones}", "failed " + now, now, Outcome.FAILED, "first", now, Duration.ZERO));
 		store.add(new LockRun("jobs:{zones}", "forever", null, Outcome.COMMITTED, "first", now, Duration.ZERO));

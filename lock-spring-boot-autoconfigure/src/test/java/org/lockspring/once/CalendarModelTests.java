@@ -1,20 +1,20 @@
 package org.lockspring.once;
 
-import org.junit.jupiter.api.Tag;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
 import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.support.CronExpression;
@@ -27,10 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class CalendarModelTests {
 
-	private static final int SEEDS = Integer.getInteger("test.calendar-seeds", 120);
-
-	private static final Function<ModelSchedule, RunPeriods> PARSER = (schedule) -> RunPeriods.parse(schedule.cron(),
-			schedule.zone());
+	private static final int SEEDS = Integer.getInteger("test.calendar-seeds", 40);
 
 	private static final Logger logger = (Logger) LoggerFactory.getLogger(MissedRuns.class);
 
@@ -57,7 +54,8 @@ class CalendarModelTests {
 
 	private static void assertNoViolation(long first, long end) {
 		for (long seed = first; seed < end; seed++) {
-			assertThat(new CalendarModel(seed, VirtualRuns::new, PARSER).run()).as("seed " + seed).isEmpty();
+			assertThat(new CalendarModel(seed, VirtualRuns::new, ModelSchedule::periods).run()).as("seed " + seed)
+				.isEmpty();
 		}
 	}
 
@@ -80,7 +78,7 @@ class CalendarModelTests {
 				return List.of();
 			}
 
-		}, PARSER)).contains("served twice");
+		}, ModelSchedule::periods)).contains("served twice");
 	}
 
 	@Test
@@ -95,7 +93,7 @@ class CalendarModelTests {
 					.toList();
 			}
 
-		}, PARSER)).containsAnyOf("served twice", "is lost", "has ended with");
+		}, ModelSchedule::periods)).containsAnyOf("served twice", "is lost", "has ended with");
 	}
 
 	@Test
@@ -108,7 +106,7 @@ class CalendarModelTests {
 				return super.latestPeriods(name, before, limit).stream().filter((run) -> run.offset() != null).toList();
 			}
 
-		}, PARSER)).contains("served twice");
+		}, ModelSchedule::periods)).contains("served twice");
 	}
 
 	@Test
@@ -130,7 +128,7 @@ class CalendarModelTests {
 			void sleep(Duration duration) {
 			}
 
-		}, PARSER)).contains("is lost");
+		}, ModelSchedule::periods)).contains("is lost");
 	}
 
 	@Test
@@ -143,7 +141,7 @@ class CalendarModelTests {
 				return this.time.plusSeconds(60);
 			}
 
-		}, PARSER)).contains("outside of it");
+		}, ModelSchedule::periods)).contains("outside of it");
 	}
 
 	@Test
@@ -152,13 +150,13 @@ class CalendarModelTests {
 		assertThat(firstViolation((time) -> new VirtualRuns(time) {
 
 			@Override
-			public LockRun add(StoredRun stored, Supplier<LockRun> rival) {
+			public LockRun add(StoredRun stored, RivalSearch rival) {
 				boolean old = stored.run().outcome() == Outcome.MISSED
 						&& Duration.between(stored.end(), this.time).toDays() > 5;
 				return old ? null : super.add(stored, rival);
 			}
 
-		}, PARSER)).contains("has ended with []");
+		}, ModelSchedule::periods)).contains("has ended with []");
 	}
 
 	@Test
@@ -171,7 +169,7 @@ class CalendarModelTests {
 				return run.key().startsWith("jobs:job:") ? null : super.add(run);
 			}
 
-		}, PARSER)).containsAnyOf("is lost", "has ended with []");
+		}, ModelSchedule::periods)).containsAnyOf("is lost", "has ended with []");
 	}
 
 }

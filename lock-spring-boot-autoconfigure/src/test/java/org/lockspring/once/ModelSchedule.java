@@ -43,6 +43,10 @@ record ModelSchedule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
 		};
 	}
 
+	RunPeriods periods() {
+		return RunPeriods.parse(cron(), this.zone);
+	}
+
 	/** Return the number of the unit in which a time lies. */
 	long number(OffsetDateTime time) {
 		return switch (this.unit) {

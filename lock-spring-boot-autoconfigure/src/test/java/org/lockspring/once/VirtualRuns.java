@@ -10,16 +10,17 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 import org.lockspring.LockLease;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
@@ -29,7 +30,7 @@ import org.springframework.util.ClassUtils;
 /** A table of runs in memory, with a clock that the test sets. */
 class VirtualRuns implements RunStore {
 
-	private final Map<String, TreeMap<String, StoredRun>> rows = new HashMap<>();
+	private final Map<String, NavigableMap<String, StoredRun>> rows = new HashMap<>();
 
 	private final Map<String, List<LockRun>> all = new HashMap<>();
 
@@ -109,7 +110,7 @@ class VirtualRuns implements RunStore {
 		return List.copyOf(periods("jobs:{" + key + "}").values());
 	}
 
-	private TreeMap<String, StoredRun> periods(String name) {
+	private NavigableMap<String, StoredRun> periods(String name) {
 		return this.rows.computeIfAbsent(name, (absent) -> new TreeMap<>());
 	}
 
@@ -125,11 +126,11 @@ class VirtualRuns implements RunStore {
 	@Override
 	public <T> T execute(TransactionLocks.Call call, LockRun run, TransactionLocks.Section<T> work,
 			Function<LockRun, T> done) throws Throwable {
-		return execute(call, new StoredRun(run, null), () -> null, work, done);
+		return execute(call, new StoredRun(run, null), null, work, done);
 	}
 
 	@Override
-	public <T> T execute(TransactionLocks.Call call, StoredRun stored, Supplier<LockRun> rival,
+	public <T> T execute(TransactionLocks.Call call, StoredRun stored, RivalSearch rival,
 			TransactionLocks.Section<T> work, Function<LockRun, T> done) throws Throwable {
 		LockRun other = other(stored.run(), rival);
 		if (other != null) {
@@ -137,7 +138,7 @@ class VirtualRuns implements RunStore {
 		}
 		try {
 			T result = work.run(List.of());
-			add(new StoredRun(stored.run().withEnd(Outcome.COMMITTED, Duration.ZERO), stored.offset()), () -> null);
+			add(new StoredRun(stored.run().withEnd(Outcome.COMMITTED, Duration.ZERO), stored.offset()), null);
 			return result;
 		}
 		catch (IOException ex) {
@@ -146,18 +147,18 @@ class VirtualRuns implements RunStore {
 		}
 	}
 
-	private LockRun other(LockRun run, Supplier<LockRun> rival) {
+	private LockRun other(LockRun run, RivalSearch rival) {
 		StoredRun same = periods(run.key()).get(run.period());
-		return (same != null) ? same.run() : rival.get();
+		return (same != null) ? same.run() : (rival != null) ? rival.in(this, run.key()) : null;
 	}
 
 	@Override
 	public LockRun add(LockRun run) {
-		return add(new StoredRun(run, null), () -> null);
+		return add(new StoredRun(run, null), null);
 	}
 
 	@Override
-	public LockRun add(StoredRun stored, Supplier<LockRun> rival) {
+	public LockRun add(StoredRun stored, RivalSearch rival) {
 		LockRun other = other(stored.run(), rival);
 		if (other == null) {
 			periods(stored.run().key()).put(stored.run().period(), stored);

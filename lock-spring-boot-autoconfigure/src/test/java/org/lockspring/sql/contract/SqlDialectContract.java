@@ -1,10 +1,9 @@
 package org.lockspring.sql.contract;
 
-import java.time.ZoneOffset;
-import org.lockspring.backend.StoredRun;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,8 +33,10 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
@@ -515,7 +516,7 @@ public abstract class SqlDialectContract {
 		TransactionLocks.Call call = new TransactionLocks.Call(ClassUtils.getMethod(Runnable.class, "run"),
 				Runnable.class);
 		return unchecked((none) -> runs.execute(call, new StoredRun(run, ZoneOffset.UTC),
-				() -> runs.latestPeriods(run.key(), end, 1).stream().map(StoredRun::run).findFirst().orElse(null),
+				new RivalSearch(end, 1, (found) -> found.stream().map(StoredRun::run).findFirst().orElse(null)),
 				(tokens) -> {
 					work.run();
 					return true;
