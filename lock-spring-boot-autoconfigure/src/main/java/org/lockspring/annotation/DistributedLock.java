@@ -90,6 +90,8 @@ public @interface DistributedLock {
 	/**
 	 * The time for which the lock stays held even if the method ends earlier, at most the
 	 * ttl. It prevents a second run of a short job on a machine with a different clock.
+	 * The attempts of one {@code @Retryable} call share the lock, so that it does not
+	 * block the retry.
 	 * @return a duration, by default zero
 	 */
 	String minHold() default "";

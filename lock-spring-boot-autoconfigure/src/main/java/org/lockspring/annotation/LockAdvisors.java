@@ -1,9 +1,15 @@
 package org.lockspring.annotation;
 
-import org.aopalliance.aop.Advice;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 
+import org.aopalliance.aop.Advice;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
 
 /**
  * The other advisors of a proxy with locks.
@@ -13,13 +19,41 @@ final class LockAdvisors {
 	/** By name, because transactions are optional. */
 	private static final String TRANSACTION_ADVICE = "org.springframework.transaction.interceptor.TransactionInterceptor";
 
+	/** Of Spring Framework, and of the optional Spring Retry. */
+	private static final Set<String> RETRY_ADVICE = Set.of(
+			"org.springframework.resilience.retry.AbstractRetryInterceptor",
+			"org.springframework.retry.annotation.AnnotationAwareRetryOperationsInterceptor");
+
 	private LockAdvisors() {
+	}
+
+	/**
+	 * Return the advisors that a call passes, outermost first, also those of a proxy
+	 * around a proxy.
+	 */
+	static List<Advisor> of(Object bean) {
+		List<Advisor> advisors = new ArrayList<>();
+		Object current = bean;
+		while (current instanceof Advised advised) {
+			advisors.addAll(List.of(advised.getAdvisors()));
+			current = AopProxyUtils.getSingletonTarget(advised);
+		}
+		return advisors;
 	}
 
 	/** Return whether an advice begins the transaction that a method declares. */
 	static boolean isTransactional(Advice advice) {
+		return isInstance(advice, TRANSACTION_ADVICE);
+	}
+
+	/** Return whether an advice is that of {@code @Retryable}. */
+	static boolean isRetrying(Advice advice) {
+		return RETRY_ADVICE.stream().anyMatch((name) -> isInstance(advice, name));
+	}
+
+	private static boolean isInstance(Advice advice, String className) {
 		Class<?> type = advice.getClass();
-		while (type != null && !type.getName().equals(TRANSACTION_ADVICE)) {
+		while (type != null && !type.getName().equals(className)) {
 			type = type.getSuperclass();
 		}
 		return type != null;
@@ -27,9 +61,13 @@ final class LockAdvisors {
 
 	/** Return whether a call of a method passes an advisor. */
 	static boolean appliesTo(Advisor advisor, LockedMethod method) {
+		return appliesTo(advisor, method.method(), method.type());
+	}
+
+	static boolean appliesTo(Advisor advisor, Method method, Class<?> type) {
 		return !(advisor instanceof PointcutAdvisor conditional)
-				|| (conditional.getPointcut().getClassFilter().matches(method.type())
-						&& conditional.getPointcut().getMethodMatcher().matches(method.method(), method.type()));
+				|| (conditional.getPointcut().getClassFilter().matches(type)
+						&& conditional.getPointcut().getMethodMatcher().matches(method, type));
 	}
 
 }

@@ -2,7 +2,6 @@ package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,9 +24,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.springframework.aop.Advisor;
-import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.interceptor.AsyncExecutionInterceptor;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -38,6 +35,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.ResolvableType;
@@ -55,6 +53,7 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * @since 0.1.0
  */
+@Import(RetryPostProcessor.class)
 public final class LockDefinitionValidator implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	/**
@@ -226,6 +225,10 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		});
 	}
 
+	LockedMethods lockedMethods() {
+		return this.postProcessor.interceptor().methods();
+	}
+
 	private Stream<LockedMethod> methods() {
 		return this.beans.get().values().stream().flatMap(List::stream);
 	}
@@ -270,7 +273,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	}
 
 	private MultiValueMap<String, LockedMethod> findMethods() {
-		LockedMethods methods = this.postProcessor.interceptor().methods();
+		LockedMethods methods = lockedMethods();
 		MultiValueMap<String, LockedMethod> beans = new LinkedMultiValueMap<>();
 		this.beanFactory.getBeanNamesIterator().forEachRemaining((name) -> {
 			Class<?> type = beanType(name);
@@ -318,7 +321,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 							+ "without later advice, such as @Async: its calls would bypass the lock or that advice",
 					"Remove the circle, or put @Lazy on the reference to the bean");
 		}
-		List<Advisor> advisors = advisors(bean);
+		List<Advisor> advisors = LockAdvisors.of(bean);
 		boolean locked = advisors.stream().anyMatch((advisor) -> advisor.getAdvice() instanceof LockInterceptor);
 		if (locked || this.postProcessor.hasAdvised(beanName)) {
 			for (LockedMethod method : methods) {
@@ -358,20 +361,6 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			throw method.refuse("the bean's proxy has the methods of its interfaces only, and this is none of them",
 					"Add the method to an interface, or remove spring.aop.proxy-target-class=false");
 		}
-	}
-
-	/**
-	 * Return the advisors that a call passes, outermost first, also those of a proxy
-	 * around a proxy.
-	 */
-	private static List<Advisor> advisors(Object bean) {
-		List<Advisor> advisors = new ArrayList<>();
-		Object current = bean;
-		while (current instanceof Advised advised) {
-			advisors.addAll(List.of(advised.getAdvisors()));
-			current = AopProxyUtils.getSingletonTarget(advised);
-		}
-		return advisors;
 	}
 
 	private void checkOrder(List<Advisor> advisors, LockedMethod method) {

@@ -211,7 +211,7 @@ final class LockInterceptor implements MethodInterceptor {
 		Object result;
 		try {
 			if (method.completion() == LockedMethod.Completion.FUTURE) {
-				return this.operations.get().executeAllAsync(requests, new Call<CompletionStage<Object>>(method) {
+				Call<CompletionStage<Object>> work = new Call<>(method) {
 
 					@Override
 					public CompletionStage<Object> doWithLock(LockLease lease) throws Throwable {
@@ -219,9 +219,11 @@ final class LockInterceptor implements MethodInterceptor {
 						return stage(invocation.proceed());
 					}
 
-				});
+				};
+				return this.operations.get()
+					.executeAllAsync(requests, RetryInterceptor.attempt(method, requests, work));
 			}
-			result = this.operations.get().executeAll(requests, new Call<@Nullable Object>(method) {
+			Call<@Nullable Object> work = new Call<>(method) {
 
 				@Override
 				public @Nullable Object doWithLock(LockLease lease) throws Throwable {
@@ -230,7 +232,8 @@ final class LockInterceptor implements MethodInterceptor {
 							: invocation.proceed();
 				}
 
-			});
+			};
+			result = this.operations.get().executeAll(requests, RetryInterceptor.attempt(method, requests, work));
 		}
 		catch (LockOutcomeUnknownException ex) {
 			if (done.get() == null) {

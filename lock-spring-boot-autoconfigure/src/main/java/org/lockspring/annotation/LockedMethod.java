@@ -282,6 +282,15 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		return false;
 	}
 
+	boolean hasMinHold() {
+		for (PlannedLock lock : this.locks) {
+			if (!lock.request().minHold().isZero()) {
+				return true;
+			}
+		}
+		return false;
+	}
+
 	/** Return whether the work is done once, or once in each period. */
 	boolean isOnce() {
 		for (PlannedLock lock : this.locks) {

@@ -12,6 +12,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.core.ReactiveRetriedCall;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -47,7 +48,7 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 		Class<?> type = !coroutine ? method.returnType() : method.returnsFlow() ? Flux.class : Mono.class;
 		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
 		Assert.state(adapter != null, () -> "No adapter for " + type);
-		Supplier<Flux<Object>> lock = () -> run(method.locks(invocation.getThis(), invocation.getArguments()),
+		Supplier<Flux<Object>> lock = () -> run(method, method.locks(invocation.getThis(), invocation.getArguments()),
 				() -> proceed(adapter, coroutine, invocation));
 		Flux<Object> locked = method.senderLocks().isEmpty() ? Flux.defer(lock)
 				: Flux.defer(() -> this.senders.getObject()
@@ -56,6 +57,16 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 						return lock.get().doOnComplete(check);
 					}));
 		return adapter.fromPublisher(adapter.isMultiValue() ? locked : locked.singleOrEmpty());
+	}
+
+	/** Return a result of {@code @Retryable} whose attempts share their leases. */
+	static @Nullable Object retried(LockedMethod method, @Nullable Object result) {
+		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(method.returnType());
+		if (adapter == null || result == null) {
+			return result;
+		}
+		Flux<Object> call = ReactiveRetriedCall.around(method.method(), adapter.toPublisher(result));
+		return adapter.fromPublisher(adapter.isMultiValue() ? call : call.singleOrEmpty());
 	}
 
 	private static Publisher<Object> proceed(ReactiveAdapter adapter, boolean coroutine, MethodInvocation invocation) {
@@ -72,14 +83,19 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 	}
 
 	/** Acquire the locks, all or none, and run the work. */
-	private Flux<Object> run(List<PlannedLock> locks, Supplier<Publisher<Object>> work) {
+	private Flux<Object> run(LockedMethod method, List<PlannedLock> locks, Supplier<Publisher<Object>> work) {
 		if (locks.isEmpty()) {
 			return Flux.from(work.get());
 		}
+		return method.hasMinHold() ? ReactiveRetriedCall.attempt(method.method(), PlannedLock.requests(locks),
+				(lease) -> work.get(), (attempt) -> lock(locks, attempt)) : lock(locks, (lease) -> work.get());
+	}
+
+	private Flux<Object> lock(List<PlannedLock> locks, Function<LockLease, Publisher<Object>> work) {
 		AtomicBoolean begun = new AtomicBoolean();
 		Function<LockLease, Publisher<Object>> chain = (lease) -> {
 			begun.set(true);
-			return work.get();
+			return work.apply(lease);
 		};
 		if (locks.size() == 1) {
 			// A subclass or a stub of the template may know only these methods

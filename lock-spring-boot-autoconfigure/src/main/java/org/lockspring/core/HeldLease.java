@@ -381,6 +381,39 @@ final class HeldLease implements ManagedLease, LockLines.Holding {
 		return entered;
 	}
 
+	/**
+	 * Become a further holder, if the lock would otherwise be released when the running
+	 * critical section ends.
+	 */
+	boolean retain() {
+		return isValid() && this.holders.compareAndSet(1, 2);
+	}
+
+	/** Return whether another critical section could commit under the lease. */
+	boolean isUsable() {
+		return isValid() && !this.stale && this.refusal == null;
+	}
+
+	/** Count minHold, and a ttl that is not renewed, from now on. */
+	void restart() {
+		this.engine.lines().extend(this, this.request.autoRenew() ? null : ttl(), this.request.minHold());
+	}
+
+	/** Leave the lease without waiting for a release. */
+	void letGo() {
+		var unused = drop();
+	}
+
+	/** Leave the lease, and do not keep the lock for its minHold. */
+	void discard() {
+		this.engine.lines().extend(this, null, Duration.ZERO);
+		letGo();
+	}
+
+	LockScheduler scheduler() {
+		return this.engine.scheduler();
+	}
+
 	/** Let the lease belong to the code that has it, and not to the acquiring thread. */
 	HeldLease handOut() {
 		this.handedOut = true;
@@ -411,11 +444,16 @@ final class HeldLease implements ManagedLease, LockLines.Holding {
 		catch (RuntimeException ex) {
 			lose(ex);
 		}
+		leaveRetained();
+		return reportedLoss();
+	}
+
+	/** Leave the lease outside of a critical section. */
+	void leaveRetained() {
 		boolean last = this.holders.getAndUpdate((count) -> (count > 1) ? count - 1 : count) == 1;
 		if (last && !isKept()) {
 			drop().join();
 		}
-		return reportedLoss();
 	}
 
 	private boolean isKept() {

@@ -2,6 +2,7 @@ package org.lockspring.annotation;
 
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -10,7 +11,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockNotAcquiredException;
-
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -27,7 +27,7 @@ class DistributedLockAspectTests {
 
 	@ParameterizedTest
 	@ValueSource(classes = { WhatProxiesCannotDo.class, ConfigurationIsForgotten.class, DeclarationsAreChecked.class,
-			WhatIsNotWovenIsRefused.class, ObjectsThatSpringDoesNotManage.class })
+			WhatIsNotWovenIsRefused.class, ObjectsThatSpringDoesNotManage.class, RetriesShareTheLease.class })
 	void woven(Class<? extends Callable<?>> scenario) throws Exception {
 		assertThat(new WeavingLoader(this.directory).run(scenario)).isEqualTo("done");
 	}
@@ -141,6 +141,26 @@ class DistributedLockAspectTests {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
 					.isThrownBy(() -> new WovenClasses.Mistaken().run("x"));
 				assertThat(context.getBean(RecordingBackend.class).acquired()).containsExactly("final");
+			});
+			return "done";
+		}
+
+	}
+
+	static class RetriesShareTheLease implements Callable<String> {
+
+		@Override
+		public String call() {
+			aspectj(WovenClasses.Retried.class).run((context) -> {
+				WovenClasses.Retried jobs = context.getBean(WovenClasses.Retried.class);
+				assertThatExceptionOfType(IllegalStateException.class)
+					.isThrownBy(() -> jobs.framework(new AtomicInteger()))
+					.withMessage("attempt 3");
+				assertThatExceptionOfType(IllegalStateException.class)
+					.isThrownBy(() -> jobs.springRetry(new AtomicInteger()))
+					.withMessage("attempt 3");
+				assertThat(context.getBean(RecordingBackend.class).acquired()).containsExactly("framework",
+						"spring-retry");
 			});
 			return "done";
 		}

@@ -4,8 +4,13 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.lockspring.CurrentLock;
+import org.springframework.resilience.annotation.EnableResilientMethods;
+import org.springframework.resilience.annotation.Retryable;
+import org.springframework.retry.annotation.Backoff;
+import org.springframework.retry.annotation.EnableRetry;
 
 /**
  * Classes that only {@link WeavingLoader} weaves.
@@ -95,6 +100,24 @@ final class WovenClasses {
 
 		@DistributedLock("#unknown")
 		public void run(String id) {
+		}
+
+	}
+
+	@EnableRetry
+	@EnableResilientMethods
+	public static class Retried {
+
+		@Retryable(maxRetries = 2, delay = 1)
+		@DistributedLock(key = "framework", minHold = "20s", onBusy = OnBusy.SKIP)
+		public void framework(AtomicInteger attempts) {
+			throw new IllegalStateException("attempt " + attempts.incrementAndGet());
+		}
+
+		@org.springframework.retry.annotation.Retryable(backoff = @Backoff(1))
+		@DistributedLock(key = "spring-retry", minHold = "20s", onBusy = OnBusy.SKIP)
+		public void springRetry(AtomicInteger attempts) {
+			throw new IllegalStateException("attempt " + attempts.incrementAndGet());
 		}
 
 	}
