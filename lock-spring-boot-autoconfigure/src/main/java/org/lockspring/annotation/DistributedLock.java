@@ -58,11 +58,15 @@ public @interface DistributedLock {
 	 * resolved once, at startup.
 	 * <p>
 	 * Expressions can use the parameters, by the names in the annotated method or as
-	 * {@code #p0} or {@code #a0}, and {@code #root.method}, {@code #root.target},
-	 * {@code #root.targetClass} and {@code #root.args}, but no beans. A collection or an
-	 * array results in one lock for each element, and the method needs all of them. A
-	 * null or blank key, or a value without a stable text form, causes a
-	 * {@link org.lockspring.LockKeyException}.
+	 * {@code #p0} or {@code #a0}, and {@code #root.method}, {@code #root.methodName},
+	 * {@code #root.target}, {@code #root.targetClass} and {@code #root.args}, but no
+	 * beans. A collection or an array results in one lock for each element, and the
+	 * method needs all of them. A null or blank key, or a value without a stable text
+	 * form, causes a {@link org.lockspring.LockKeyException}.
+	 * <p>
+	 * Plain text that names a parameter (<code>order:{id}</code>) is reported as a
+	 * mistake, unless it is in single quotes. So is a part that is empty in a call,
+	 * unless the expression allows it: {@code (#region ?: '')}.
 	 * @return the key, required
 	 */
 	@AliasFor("value")
@@ -76,7 +80,8 @@ public @interface DistributedLock {
 
 	/**
 	 * The time for which a crashed holder blocks others, from 10 ms to 365 days:
-	 * {@code 30s}, {@code PT30S}, <code>${property}</code>, or plain milliseconds.
+	 * {@code 30s}, {@code PT30S}, <code>${property}</code>, or plain milliseconds. A
+	 * plain number that looks like seconds, such as {@code 30}, is reported as a mistake.
 	 * @return a duration, by default the property {@code lock.ttl}
 	 */
 	String ttl() default "";

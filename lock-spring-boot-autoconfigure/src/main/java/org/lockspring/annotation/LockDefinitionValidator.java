@@ -21,6 +21,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.springframework.aop.Advisor;
@@ -211,17 +212,19 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	 * are locked too.
 	 * @param reaction what to do about such a call
 	 * @throws org.lockspring.InvalidLockDefinitionException if the reaction is
-	 * {@code FAIL} and there is such a call
+	 * {@code FAIL} and there is such a call; with {@code lock.on-mistake=fail}, also if
+	 * it is {@code WARN}
 	 */
 	public void checkSelfInvocation(SelfInvocation reaction) {
 		if (reaction == SelfInvocation.IGNORE || this.postProcessor.mode() != AdviceMode.PROXY) {
 			return;
 		}
+		LockMistakes mistakes = LockMistakes.of(this.beanFactory);
 		this.beans.get().values().stream().distinct().flatMap(SelfInvocationCheck::check).forEach((problem) -> {
 			if (reaction == SelfInvocation.FAIL) {
 				throw problem;
 			}
-			logger.warn(problem.getMessage());
+			mistakes.report(problem.getSubject(), problem.getProblem(), problem.getRemedy());
 		});
 	}
 

@@ -168,7 +168,10 @@ final class LockKeyCheck {
 	}
 
 	private @Nullable Class<?> checkProperty(String name, @Nullable Class<?> owner) {
-		Class<?> type = (owner != null) ? properties.type(owner, name) : null;
+		// A parameter of this name that lacks its # must not become a constant
+		boolean hidden = owner == Root.class && name.equals("methodName") && this.types.containsKey(name)
+				&& !this.text.contains("#root.methodName");
+		Class<?> type = (owner != null && !hidden) ? properties.type(owner, name) : null;
 		if (type == null && isCertain(owner)) {
 			if (owner != Root.class) {
 				throw refuseMember(owner, "property '" + name + "'");
@@ -178,6 +181,10 @@ final class LockKeyCheck {
 					: refuse("'%s' is neither a parameter nor text in quotes".formatted(name));
 		}
 		return type;
+	}
+
+	static boolean hasProperty(Class<?> owner, String name) {
+		return properties.type(owner, name) != null;
 	}
 
 	private void checkMethod(String name, @Nullable Class<?> owner) {

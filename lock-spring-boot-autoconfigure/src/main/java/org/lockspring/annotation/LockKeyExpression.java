@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockRequest;
+import org.lockspring.assumption.LockMistakes;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
@@ -30,11 +32,12 @@ import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.Elvis;
 import org.springframework.expression.spel.ast.Indexer;
 import org.springframework.expression.spel.ast.InlineList;
+import org.springframework.expression.spel.ast.Literal;
 import org.springframework.expression.spel.ast.MethodReference;
 import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.Projection;
 import org.springframework.expression.spel.ast.SpelNodeImpl;
-import org.springframework.expression.spel.ast.Literal;
+import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.Ternary;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.expression.spel.support.StandardEvaluationContext;
@@ -55,6 +58,9 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	/** A text without parameters, quotes, and references to beans. */
 	private static final Pattern LITERAL = Pattern.compile("[^@#'\"][^#'\"]*");
 
+	/** Methods that put the text of their arguments into their result, even "null". */
+	private static final Set<String> JOINING = Set.of("concat", "format", "formatted", "join", "valueOf");
+
 	private static final SpelExpressionParser parser = new SpelExpressionParser();
 
 	private static final ParameterNameDiscoverer parameterNames = new DefaultParameterNameDiscoverer();
@@ -63,10 +69,11 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	private static final StandardEvaluationContext shared = new StandardEvaluationContext();
 
 	/**
-	 * Parse a key. The parameters are those of the record.
+	 * Parse a key. The other parameters are those of the record.
+	 * @param mistakes receives the calls in which a part of the key is empty
 	 * @throws InvalidLockDefinitionException if the key would fail in every call
 	 */
-	static LockKeyExpression parse(String text, String method, Method declaring) {
+	static LockKeyExpression parse(String text, String method, Method declaring, LockMistakes mistakes) {
 		String subject = method + " key";
 		if (!StringUtils.hasText(text)) {
 			throw new InvalidLockDefinitionException(subject, "there is no key",
@@ -81,7 +88,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 			SpelNodeImpl node = (SpelNodeImpl) parser.parseRaw(expression).getAST();
 			new LockKeyCheck(text, subject, declaring, parameterNames.getParameterNames(declaring)).check(node,
 					Root.class, Root.class);
-			return new LockKeyExpression(text, method, declaring, strict(node));
+			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, mistakes)));
 		}
 		catch (ParseException | IllegalStateException ex) {
 			throw new InvalidLockDefinitionException(subject,
@@ -108,13 +115,14 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	 * Return an expression whose {@code +} refuses operands without a stable text,
 	 * wherever the result can become a part of the key.
 	 */
-	private static SpelNodeImpl strict(SpelNodeImpl node) {
+	private static SpelNodeImpl strict(SpelNodeImpl node, EmptyParts empty) {
 		int start = node.getStartPosition();
 		int end = node.getEndPosition();
 		SpelNodeImpl[] children = new SpelNodeImpl[node.getChildCount()];
-		Arrays.setAll(children, (i) -> strict((SpelNodeImpl) node.getChild(i)));
+		Arrays.setAll(children, (i) -> strict((SpelNodeImpl) node.getChild(i), empty));
 		if (node instanceof OpPlus && children.length == 2) {
-			return new OpPlus(start, end, new Operand(children[0]), new Operand(children[1]));
+			return new OpPlus(start, end, new Operand(empty.watch(children[0], false)),
+					new Operand(empty.watch(children[1], false)));
 		}
 		if (node instanceof CompoundExpression) {
 			return new CompoundExpression(start, end, children);
@@ -134,8 +142,13 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		if (node instanceof Indexer) {
 			return new Indexer(node.isNullSafe(), start, end, children[0]);
 		}
-		return (node instanceof MethodReference reference)
-				? new MethodReference(node.isNullSafe(), reference.getName(), start, end, children) : node;
+		if (node instanceof MethodReference reference) {
+			if (JOINING.contains(reference.getName())) {
+				Arrays.setAll(children, (i) -> empty.watch(children[i], true));
+			}
+			return new MethodReference(node.isNullSafe(), reference.getName(), start, end, children);
+		}
+		return node;
 	}
 
 	/**
@@ -154,6 +167,9 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		try {
 			return keys(this.expression.getValue(new ExpressionState(context)));
 		}
+		catch (InvalidLockDefinitionException ex) {
+			throw ex; // an empty part, with lock.on-mistake=fail
+		}
 		catch (LockKeyException ex) {
 			throw failure("cannot be used: " + ex.getMessage(), ex.getCause());
 		}
@@ -163,6 +179,12 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 					: ex.getClass().getSimpleName();
 			throw failure("could not be evaluated: " + reason, ex);
 		}
+	}
+
+	/** Return this key as plain text if it is only a text in quotes. */
+	LockKeyExpression unquoted() {
+		return (this.expression instanceof StringLiteral)
+				? new LockKeyExpression(name(), this.method, this.declaring, null) : this;
 	}
 
 	/**
@@ -226,6 +248,11 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	/** The root object of key expressions. A static method has no target. */
 	@SuppressWarnings("ArrayRecordComponent") // as the root object of @Cacheable has it
 	record Root(Method method, Class<?> targetClass, @Nullable Object target, @Nullable Object[] args) {
+
+		/** SpEL calls this method, which must be public. */
+		public String getMethodName() {
+			return this.method.getName();
+		}
 
 	}
 

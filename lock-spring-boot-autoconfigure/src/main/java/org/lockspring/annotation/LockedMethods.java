@@ -7,11 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodClassKey;
@@ -21,6 +23,7 @@ import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Prepares the locks of each method once, from its annotations and the properties.
@@ -31,15 +34,23 @@ final class LockedMethods {
 
 	private final ConfigurableBeanFactory beanFactory;
 
+	private final Placeholders placeholders;
+
+	private final Supplier<LockMistakes> mistakes;
+
 	LockedMethods(ConfigurableBeanFactory beanFactory) {
 		this.beanFactory = beanFactory;
+		this.placeholders = new Placeholders(beanFactory);
+		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
 	}
 
 	/**
 	 * Return a method with its locks.
 	 * @param method the called method, of a class or an interface
 	 * @param targetClass the class that it is called on
-	 * @throws InvalidLockDefinitionException if a lock cannot work
+	 * @throws InvalidLockDefinitionException if a lock cannot work, or if it has a
+	 * mistake and {@code lock.on-mistake} is {@code fail}; each time, because nothing is
+	 * cached
 	 */
 	LockedMethod get(Method method, Class<?> targetClass) {
 		MethodClassKey key = new MethodClassKey(method, targetClass);
@@ -54,8 +65,12 @@ final class LockedMethods {
 			.stream()
 			.collect(Collectors.partitioningBy(LockedMethods::isHeldBySender,
 					Collectors.mapping((declaration) -> prepare(declaration, specific, type), Collectors.toList())));
-		return LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
+		LockedMethod locked = LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
 				locks.getOrDefault(true, List.of()));
+		if (locked.isLocked()) {
+			LockCacheCheck.check(this.beanFactory, locked, this.mistakes.get());
+		}
+		return locked;
 	}
 
 	private static boolean isHeldBySender(MergedAnnotation<DistributedLock> declaration) {
@@ -66,13 +81,12 @@ final class LockedMethods {
 	PlannedLock prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type) {
 		DistributedLock annotation = declaration.synthesize();
 		String subject = LockedMethod.describe(method, type);
-		String key = resolve(subject + " key", annotation.key());
-		LockKeyExpression expression = LockKeyExpression.parse(key, subject,
-				LockDeclarations.declaring(declaration, method, type));
+		LockKeyExpression expression = key(declaration, LockDeclarations.declaring(declaration, method, type), subject);
+		checkPlaceholders(annotation, subject);
 		// Spring's name of the method's transaction. The parameters tell overloads apart
 		String transaction = ClassUtils.getQualifiedMethodName(method, type)
 				+ Arrays.toString(method.getParameterTypes()).replace('[', '(');
-		LockRequest request = LockRequest.of(key)
+		LockRequest request = LockRequest.of(expression.text())
 			.withMode(annotation.mode())
 			.withAutoRenew(annotation.autoRenew())
 			.withCaller(LockedMethod.name(method, type))
@@ -88,6 +102,30 @@ final class LockedMethods {
 		return new PlannedLock(expression, request, annotation.onBusy(), leader(declaration.getMetaSource()),
 				PlannedOnce.of(resolve(subject + " once", annotation.once()), annotation, expression, method,
 						(zone) -> resolve(subject + " once", zone)));
+	}
+
+	private LockKeyExpression key(MergedAnnotation<DistributedLock> declaration, Method declaring, String subject) {
+		String declared = declaration.getString("key");
+		boolean election = leader(declaration.getMetaSource()) != null;
+		ConstantKeyCheck check = new ConstantKeyCheck(subject + " key", declaring,
+				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.mistakes.get());
+		check.checkPlaceholders(declared);
+		LockKeyExpression key = LockKeyExpression.parse(resolve(subject + " key", declared), subject, declaring,
+				this.mistakes.get());
+		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);
+		return election ? key.unquoted() : key;
+	}
+
+	private void checkPlaceholders(DistributedLock annotation, String subject) {
+		checkNotEmpty(subject + " key", annotation.key(), "keys that should differ may be equal");
+		checkNotEmpty(subject + " ttl", annotation.ttl(), "lock.ttl applies");
+		checkNotEmpty(subject + " waitTime", annotation.waitTime(), "lock.wait-time applies");
+		checkNotEmpty(subject + " minHold", annotation.minHold(), "the lock is released as soon as the method ends");
+		checkNotEmpty(subject + " once", annotation.once(), "the work is repeated whenever the lock is free");
+	}
+
+	private void checkNotEmpty(String subject, String text, String consequence) {
+		this.placeholders.checkNotEmpty(subject, text, consequence, this.mistakes.get());
 	}
 
 	private static LockRequest withPermits(LockRequest request, String subject, int permits) {
@@ -112,13 +150,15 @@ final class LockedMethods {
 			return request;
 		}
 		try {
-			return change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
+			LockRequest changed = change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
+			DurationCheck.check(subject, text, subject.endsWith(" waitTime"), this.mistakes.get());
+			return changed;
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {
 			throw new InvalidLockDefinitionException(subject,
 					"\"%s\" cannot be used: %s".formatted(text, ex.getMessage()),
 					"Write %s, for example \"30s\", \"PT30S\", \"${some.property:30s}\", or plain milliseconds"
-						.formatted(range),
+						.formatted(range) + DurationCheck.hint(text),
 					ex);
 		}
 	}

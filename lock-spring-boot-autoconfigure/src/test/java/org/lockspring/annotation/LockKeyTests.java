@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
-
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.assumption.OnMistake;
 import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -239,7 +240,7 @@ class LockKeyTests {
 			""")
 	void expressionThatAlwaysFailsIsRefusedWithTheFix(String key, String problem, String remedy) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
-			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed")))
+			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new LockMistakes(OnMistake.WARN)))
 			.satisfies((ex) -> assertThat(ex.getProblem()).contains(problem))
 			.satisfies((ex) -> assertThat(ex.getRemedy()).contains(remedy));
 	}
@@ -251,7 +252,8 @@ class LockKeyTests {
 			"#uuid + ':' + #n", "-#n", "'a' + #n * 2", "#maybe?.anything", "#names.length", "#root.targetClass.name",
 			"T(java.time.DayOfWeek).MONDAY", "#name.bytes.length", "#name == 'a' ? 1 - #n : 2" })
 	void expressionThatMayWorkIsAccepted(String key) {
-		assertThatNoException().isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed")));
+		assertThatNoException()
+			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new LockMistakes(OnMistake.WARN)));
 	}
 
 	@ParameterizedTest
@@ -270,7 +272,7 @@ class LockKeyTests {
 	}
 
 	private static LockKeyExpression parse(String key) {
-		return LockKeyExpression.parse(key, METHOD, method("call"));
+		return LockKeyExpression.parse(key, METHOD, method("call"), new LockMistakes(OnMistake.WARN));
 	}
 
 	private static Method method(String name) {

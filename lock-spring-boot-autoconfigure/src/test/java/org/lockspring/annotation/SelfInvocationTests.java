@@ -9,7 +9,6 @@ import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -54,6 +53,17 @@ class SelfInvocationTests {
 			.withPropertyValues("lock.annotation.self-invocation=fail")
 			.run((context) -> assertThat(Locks.refusal(context).getSubject())
 				.isEqualTo("SelfInvocationTests.Steps#step()"));
+	}
+
+	@Test
+	void warningIsAMistake() {
+		Locks.application(Steps.class)
+			.withPropertyValues("lock.on-mistake=fail")
+			.run((context) -> assertThat(Locks.refusal(context).getSubject())
+				.isEqualTo("SelfInvocationTests.Steps#step()"));
+		Locks.application(Steps.class)
+			.withPropertyValues("lock.on-mistake=fail", "lock.annotation.self-invocation=ignore")
+			.run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	/** Return the lines that the warnings name, in their order in the file. */

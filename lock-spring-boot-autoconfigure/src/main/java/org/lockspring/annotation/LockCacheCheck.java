@@ -1,0 +1,62 @@
+package org.lockspring.annotation;
+
+import java.util.Collection;
+
+import org.lockspring.assumption.LockMistakes;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheOperationSource;
+import org.springframework.cache.interceptor.CachePutOperation;
+import org.springframework.cache.interceptor.CacheableOperation;
+import org.springframework.context.annotation.AdviceMode;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+
+/**
+ * Reports a cached method whose lock is outside of the cache, so that cache hits need it.
+ */
+final class LockCacheCheck {
+
+	private LockCacheCheck() {
+	}
+
+	static void check(BeanFactory beanFactory, LockedMethod method, LockMistakes mistakes) {
+		if (method.locks().stream().allMatch((lock) -> lock.leader() != null)) {
+			return;
+		}
+		String annotation = isCacheable(beanFactory, method) ? "@Cacheable"
+				: hasCacheResult(beanFactory, method) ? "@CacheResult" : null;
+		// A woven lock is inside of the cache's proxy
+		if (annotation != null && beanFactory.getBeanProvider(DistributedLockBeanPostProcessor.class)
+			.stream()
+			.anyMatch((postProcessor) -> postProcessor.mode() == AdviceMode.PROXY)) {
+			mistakes.report(method.toString(),
+					"the lock is outside of " + annotation
+							+ ", so cache hits acquire it too, and concurrent readers find it busy",
+					("Move %s to a method of another bean that calls this one, and give the lock a waitTime. If cache "
+							+ "hits must hold the lock, move %s to a bean that this method calls")
+						.formatted(annotation, annotation));
+		}
+	}
+
+	/** There is no source without {@code @EnableCaching}, and a put has no hits. */
+	private static boolean isCacheable(BeanFactory beanFactory, LockedMethod method) {
+		return beanFactory.getBeanProvider(CacheOperationSource.class).stream().anyMatch((source) -> {
+			Collection<CacheOperation> operations = source.getCacheOperations(method.method(), method.type());
+			return operations != null && operations.stream().anyMatch(CacheableOperation.class::isInstance)
+					&& operations.stream().noneMatch(CachePutOperation.class::isInstance);
+		});
+	}
+
+	/** By name, because JCache is optional. */
+	private static boolean hasCacheResult(BeanFactory beanFactory, LockedMethod method) {
+		if (!beanFactory.containsBean("jCacheOperationSource")) {
+			return false;
+		}
+		MergedAnnotation<?> result = MergedAnnotations
+			.from(method.method(), MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+			.get("javax.cache.annotation.CacheResult");
+		return result.isPresent() && !result.getBoolean("skipGet");
+	}
+
+}
