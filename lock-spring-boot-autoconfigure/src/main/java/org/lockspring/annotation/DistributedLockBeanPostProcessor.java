@@ -80,7 +80,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		super.setBeanFactory(beanFactory);
-		this.interceptor = new LockInterceptor((ConfigurableBeanFactory) beanFactory);
+		this.interceptor = new LockInterceptor((ConfigurableBeanFactory) beanFactory, this.mode);
 		if (this.mode == AdviceMode.ASPECTJ) {
 			DistributedLockAspect.connect(this.interceptor);
 			return;

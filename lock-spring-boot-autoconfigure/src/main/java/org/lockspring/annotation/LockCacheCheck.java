@@ -8,7 +8,6 @@ import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cache.interceptor.CachePutOperation;
 import org.springframework.cache.interceptor.CacheableOperation;
-import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 
@@ -26,10 +25,7 @@ final class LockCacheCheck {
 		}
 		String annotation = isCacheable(beanFactory, method) ? "@Cacheable"
 				: hasCacheResult(beanFactory, method) ? "@CacheResult" : null;
-		// A woven lock is inside of the cache's proxy
-		if (annotation != null && beanFactory.getBeanProvider(DistributedLockBeanPostProcessor.class)
-			.stream()
-			.anyMatch((postProcessor) -> postProcessor.mode() == AdviceMode.PROXY)) {
+		if (annotation != null) {
 			mistakes.report(method.toString(),
 					"the lock is outside of " + annotation
 							+ ", so cache hits acquire it too, and concurrent readers find it busy",

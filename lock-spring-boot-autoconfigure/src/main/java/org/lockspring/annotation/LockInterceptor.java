@@ -39,6 +39,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.util.Assert;
 import org.springframework.util.function.SingletonSupplier;
@@ -70,8 +71,8 @@ final class LockInterceptor implements MethodInterceptor {
 	private final Supplier<SenderLocks> senders;
 
 	/** Create an interceptor, which obtains its templates at the first call. */
-	LockInterceptor(ConfigurableBeanFactory beanFactory) {
-		this.methods = new LockedMethods(beanFactory);
+	LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode) {
+		this.methods = new LockedMethods(beanFactory, mode);
 		this.operations = SingletonSupplier.of(() -> beanFactory.getBean(LockOperations.class));
 		this.reactive = SingletonSupplier.of(() -> new ReactiveLocking(beanFactory.getBean(ReactiveLockTemplate.class),
 				beanFactory.getBeanProvider(ReactiveSenderLocks.class)));

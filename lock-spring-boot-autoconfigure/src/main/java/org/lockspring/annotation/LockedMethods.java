@@ -16,6 +16,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.format.annotation.DurationFormat;
@@ -38,7 +39,14 @@ final class LockedMethods {
 
 	private final Supplier<LockMistakes> mistakes;
 
+	private final AdviceMode mode;
+
 	LockedMethods(ConfigurableBeanFactory beanFactory) {
+		this(beanFactory, AdviceMode.PROXY);
+	}
+
+	LockedMethods(ConfigurableBeanFactory beanFactory, AdviceMode mode) {
+		this.mode = mode;
 		this.beanFactory = beanFactory;
 		this.placeholders = new Placeholders(beanFactory);
 		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
@@ -67,7 +75,8 @@ final class LockedMethods {
 					Collectors.mapping((declaration) -> prepare(declaration, specific, type), Collectors.toList())));
 		LockedMethod locked = LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
 				locks.getOrDefault(true, List.of()));
-		if (locked.isLocked()) {
+		// A woven lock is inside of the cache's proxy
+		if (locked.isLocked() && this.mode == AdviceMode.PROXY) {
 			LockCacheCheck.check(this.beanFactory, locked, this.mistakes.get());
 		}
 		return locked;
