@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -14,6 +13,7 @@ import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.once.LockRuns;
@@ -26,9 +26,6 @@ import org.springframework.beans.factory.BeanFactory;
  * runs of scheduled methods.
  */
 final class LockOnceCheck {
-
-	/** In a duration, the case of a unit does not matter. */
-	private static final Pattern MONTHS = Pattern.compile("\\d+M");
 
 	private static final Log logger = LogFactory.getLog(LockOnceCheck.class);
 
@@ -60,7 +57,7 @@ final class LockOnceCheck {
 								+ "transaction begins, but that transaction has the lock (lock.correctness.backend)",
 						"Set the property to another backend than 'transaction', or remove repeatFailed = false");
 			}
-			checkUnit(method, once.text(), mistakes);
+			DurationScale.PERIOD.check(method + " once", once.text(), mistakes);
 			checkSharedKey(method, job, byKey, mistakes);
 			if (requireTable(method, runs)) {
 				checkNamespace(method, formerNamespaces(runs, job), mistakes);
@@ -70,17 +67,6 @@ final class LockOnceCheck {
 				runs.watch(lock.request().key(), job);
 			}
 		});
-	}
-
-	private static void checkUnit(LockedMethod method, String text, LockMistakes mistakes) {
-		if (MONTHS.matcher(text).matches()) {
-			String number = text.substring(0, text.length() - 1);
-			mistakes.report(method + " once",
-					"\"%s\" means minutes and not months, so the work is done again after %s min".formatted(text,
-							number),
-					"For months, write a cron expression such as \"@monthly\". For minutes, write \"%sm\""
-						.formatted(number));
-		}
 	}
 
 	/** Runs are remembered by key, and not by method. */

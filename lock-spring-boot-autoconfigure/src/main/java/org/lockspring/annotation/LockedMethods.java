@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
+import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -160,14 +161,15 @@ final class LockedMethods {
 		}
 		try {
 			LockRequest changed = change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
-			DurationCheck.check(subject, text, subject.endsWith(" waitTime"), this.mistakes.get());
+			DurationScale scale = subject.endsWith(" waitTime") ? DurationScale.WAIT : DurationScale.SECONDS;
+			scale.check(subject, text, this.mistakes.get());
 			return changed;
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {
 			throw new InvalidLockDefinitionException(subject,
 					"\"%s\" cannot be used: %s".formatted(text, ex.getMessage()),
 					"Write %s, for example \"30s\", \"PT30S\", \"${some.property:30s}\", or plain milliseconds"
-						.formatted(range) + DurationCheck.hint(text),
+						.formatted(range) + Placeholders.hint(text),
 					ex);
 		}
 	}

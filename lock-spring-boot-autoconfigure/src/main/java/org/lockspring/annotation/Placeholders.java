@@ -2,6 +2,7 @@ package org.lockspring.annotation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,18 @@ import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 record Placeholders(ConfigurableBeanFactory beanFactory) {
 
 	private static final Pattern EMPTY_DEFAULT = Pattern.compile(":\\s*}+$");
+
+	private static final Pattern NEAR_PLACEHOLDER = Pattern
+		.compile("(?:\\$\\(?|#?\\{)([A-Za-z_][\\w.-]*(?::\\w*)?)[)}]?");
+
+	/**
+	 * Return a sentence about a duration that resembles a placeholder, or an empty text.
+	 */
+	static String hint(String duration) {
+		Matcher matcher = NEAR_PLACEHOLDER.matcher(duration);
+		return matcher.matches() ? ". For a property, write \"${%s}\"".formatted(matcher.group(1))
+				: duration.contains("#") ? ". A duration cannot be an expression" : "";
+	}
 
 	/** Return the outermost placeholders of a text, with their delimiters. */
 	static List<String> in(String text) {

@@ -7,6 +7,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 import org.lockspring.LockRequest;
+import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -16,8 +17,6 @@ import org.springframework.util.StringUtils;
 record PropertyValueCheck(Binder binder, Intentions intentions, LockMistakes mistakes) {
 
 	private static final String NAMESPACE = "lock.namespace";
-
-	private static final Pattern NUMBER = Pattern.compile("\\+?0*[1-9]\\d*");
 
 	/** As Spring, Kubernetes, a shell and Maven write them. */
 	private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[^}]*}?|\\$\\(\\w+\\)|^\\$[A-Z_]+$|^@[\\w.-]+@$");
@@ -39,20 +38,10 @@ record PropertyValueCheck(Binder binder, Intentions intentions, LockMistakes mis
 	}
 
 	private void checkUnit(KnownProperty property, String value) {
-		String name = property.name().toString();
-		String usualUnit = property.defaultValue().replaceAll("^\\d+", "");
-		if (NUMBER.matcher(value).matches()) {
-			// A large number is probably meant as it is read
-			boolean milliseconds = usualUnit.equals("ms") || value.length() > 3;
-			this.mistakes.report(name, "'%s' has no unit, so it means %1$s milliseconds".formatted(value),
-					milliseconds ? "Write the unit: " + value + "ms" : "Write %s%s, or %1$sms if that is intended"
-						.formatted(value, usualUnit.isEmpty() ? "s" : usualUnit));
-		}
-		else if (usualUnit.equals("d") && value.matches("\\d{1,4}M")) {
-			int number = Integer.parseInt(value.replace("M", ""));
-			this.mistakes.report(name, "'%s' means minutes and not months".formatted(value),
-					"Write %dd, or %dm if that is intended".formatted(number * 31, number));
-		}
+		String usual = property.defaultValue();
+		DurationScale scale = usual.endsWith("ms") ? DurationScale.MILLISECONDS : usual.endsWith("d")
+				? DurationScale.DAYS : usual.matches("\\ds") ? DurationScale.WAIT : DurationScale.SECONDS;
+		scale.check(property.name().toString(), value, this.mistakes);
 	}
 
 	/** Check the texts that decide where the locks are. */

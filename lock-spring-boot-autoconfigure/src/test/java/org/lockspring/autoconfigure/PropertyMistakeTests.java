@@ -159,7 +159,7 @@ class PropertyMistakeTests {
 				      - b:2181
 				""".getBytes(UTF_8))).get(0))).satisfiesExactly(
 				(report) -> assertThat(report).startsWith("lock.zookeeper.connect-string: it takes one value"),
-				(report) -> assertThat(report).startsWith("lock.ttl: '30' has no unit"));
+				(report) -> assertThat(report).startsWith("lock.ttl: \"30\" has no unit"));
 	}
 
 	@Test
@@ -192,12 +192,11 @@ class PropertyMistakeTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-			lock.ttl=30                           | means 30 milliseconds. Write 30s, or 30ms if
-			LOCK_WAIT_TIME=5                      | lock.wait-time: '5' has no unit
-			lock.ttl=${UNDEFINED_TTL:30000}       | Write the unit: 30000ms
-			lock.once.retention=90                | Write 90d, or 90ms
-			lock.redlock.node-timeout=100         | Write the unit: 100ms
-			lock.once.retention=3M                | minutes and not months. Write 93d, or 3m
+			lock.ttl=30                           | means 30 milliseconds. Write "30s", or "30ms" if
+			LOCK_WAIT_TIME=5                      | lock.wait-time: "5" has no unit
+			lock.ttl=${UNDEFINED_TTL:3600}        | Write "3600s"
+			lock.once.retention=90                | Write "90d", or "90ms"
+			lock.once.retention=3M                | minutes, not months. Write "90d" for months, or "3m"
 			lock.namespace=${UNDEFINED_APP}       | '${UNDEFINED_APP}' is not resolved
 			lock.namespace=shop-$(STAGE)          | '$(STAGE)' is not resolved
 			lock.fencing.http.hosts=a,${UNDEFINED} | '${UNDEFINED}' is not resolved
@@ -212,6 +211,11 @@ class PropertyMistakeTests {
 			""")
 	void misreadValueIsReported(String line, String text) {
 		assertThat(reports(line)).singleElement().asString().contains(text);
+	}
+
+	@Test
+	void plausibleMillisecondsAreNotReported() {
+		assertThat(reports("lock.ttl=30000", "lock.wait-time=500", "lock.redlock.node-timeout=50")).isEmpty();
 	}
 
 	@Test
