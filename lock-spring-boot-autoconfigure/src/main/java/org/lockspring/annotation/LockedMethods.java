@@ -161,7 +161,7 @@ final class LockedMethods {
 		}
 		try {
 			LockRequest changed = change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
-			DurationScale scale = subject.endsWith(" waitTime") ? DurationScale.WAIT : DurationScale.SECONDS;
+			DurationScale scale = subject.endsWith(" waitTime") ? DurationScale.WAIT : DurationScale.LEASE;
 			scale.check(subject, text, this.mistakes.get());
 			return changed;
 		}

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
@@ -22,7 +23,7 @@ import org.springframework.util.function.SingletonSupplier;
  * runs after the post-processors that add the other advice.
  */
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-final class RetryPostProcessor implements BeanPostProcessor {
+final class RetryPostProcessor implements BeanPostProcessor, AopInfrastructureBean {
 
 	private final RetryInterceptor interceptor;
 

@@ -17,8 +17,11 @@ public enum DurationScale {
 	/** A wait, which is often a fraction of a second, and never a month. */
 	WAIT(100, "s"),
 
-	/** A lease. */
+	/** A default for all locks, which is never a month. */
 	SECONDS(1000, "s"),
+
+	/** The lease of one method, which may be meant to last until its next run. */
+	LEASE(1000, "s"),
 
 	/** A retention. */
 	DAYS(1000, "d"),
@@ -59,7 +62,7 @@ public enum DurationScale {
 								hours ? "s" : this.unit));
 			}
 		}
-		else if (this != WAIT && number >= 1 && number <= 12) {
+		else if (this != WAIT && this != SECONDS && number >= 1 && number <= 12) {
 			mistakes.report(subject, "the M of \"%s\" means minutes, not months".formatted(text),
 					"Write %s for months, or \"%sm\" if minutes are intended".formatted(
 							(this == PERIOD) ? "a cron expression such as \"@monthly\"" : "\"" + 30 * number + "d\"",
