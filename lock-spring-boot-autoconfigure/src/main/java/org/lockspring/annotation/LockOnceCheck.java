@@ -63,8 +63,8 @@ final class LockOnceCheck {
 				checkNamespace(method, formerNamespaces(runs, job), mistakes);
 			}
 			runs.declare(job);
-			if (job.periods().isScheduled() && lock.key().expression() == null) {
-				runs.watch(lock.request().key(), job);
+			if (job.periods().isScheduled() && (lock.key().expression() == null || !job.name().contains("{}"))) {
+				runs.watch(job.name(), job);
 			}
 		});
 	}
@@ -73,12 +73,11 @@ final class LockOnceCheck {
 	private static void checkSharedKey(LockedMethod method, OnceJob job, Map<String, LockedMethod> byKey,
 			LockMistakes mistakes) {
 		LockKeyExpression key = method.locks().get(0).key();
-		// Without a constant part, other expressions are likely to have other values
-		LockedMethod other = byKey.putIfAbsent(job.name().equals("{}") ? key.name() : job.name(), method);
-		// Overloads are one piece of work, and #root tells methods or classes apart
-		if (other != null && !key.text().contains("#root")
+		LockedMethod other = byKey.putIfAbsent(job.name(), method);
+		// Overloads are one piece of work
+		if (other != null
 				&& !(other.type() == method.type() && other.method().getName().equals(method.method().getName())
-						&& Objects.equals(onceText(other), onceText(method)))) {
+						&& onceText(other).equals(onceText(method)))) {
 			mistakes.report(method + " key",
 					"%s has the same key '%s', and both are done once, so that a run of one can let the other be skipped"
 						.formatted(other, key.name()),

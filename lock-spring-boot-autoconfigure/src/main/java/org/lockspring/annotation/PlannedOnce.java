@@ -3,6 +3,7 @@ package org.lockspring.annotation;
 import java.lang.reflect.Method;
 import java.time.ZoneId;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
@@ -49,10 +50,27 @@ record PlannedOnce(String text, @Nullable OnceJob job) {
 		if (text.equals(Scheduled.CRON_DISABLED)) {
 			return new PlannedOnce(text, null);
 		}
-		// The name of a parameter may change without a new job
-		String name = (key.expression() != null) ? VARIABLE.matcher(key.name()).replaceAll("{}") : key.name();
-		return new PlannedOnce(text, new OnceJob(name, periods(text, zone(method, placeholders), subject),
-				annotation.repeatFailed(), annotation.fromNextTick()));
+		return new PlannedOnce(text,
+				new OnceJob(name(key.unquoted(), method), periods(text, zone(method, placeholders), subject),
+						annotation.repeatFailed(), annotation.fromNextTick()));
+	}
+
+	/**
+	 * Return a name that is equal for methods whose keys can be equal. The name of a
+	 * parameter matters only if nothing else tells two keys apart.
+	 */
+	private static String name(LockKeyExpression key, Method method) {
+		if (key.expression() == null) {
+			return key.text();
+		}
+		String name = VARIABLE.matcher(key.name()).replaceAll((variable) -> {
+			String path = variable.group().replaceFirst("^\\{(root\\.)?", "");
+			String part = path.matches("method(Name|\\.name)}") ? method.getName()
+					: path.matches("method[.}].*") ? "{}" + key.method()
+							: path.matches("target(Class)?[.}].*") ? "{}" + key.method().replaceFirst("#.*", "") : "{}";
+			return Matcher.quoteReplacement(part);
+		});
+		return name.equals("{}") ? name + key.name() : name;
 	}
 
 	/** Return the zone that the scheduler uses too. */

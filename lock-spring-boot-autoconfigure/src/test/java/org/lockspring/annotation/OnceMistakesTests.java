@@ -6,6 +6,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.WorkAlreadyDoneException;
@@ -56,6 +58,19 @@ class OnceMistakesTests {
 	@Test
 	void keysThatDifferOrBelongToOnePieceOfWorkAreCorrect() {
 		assertCorrect(application(Distinct.class));
+	}
+
+	@Test
+	void methodsWithOneNameInTwoClassesShareTheKeyOfThatName() {
+		assertReported(application(Cleanup.class, Export.class), "Cleanup#run()", "Export#run()");
+	}
+
+	/** The first is how an application states that a constant is intended. */
+	@ParameterizedTest
+	@ValueSource(strings = { "'run'", "#root.methodName" })
+	void expressionThatIsAlwaysTheSameIsWatchedForMissedRuns(String key) {
+		application(Named.class).withPropertyValues("job.key=" + key)
+			.run((context) -> await().until(() -> context.getBean(LockRuns.class).findLast("run").isPresent()));
 	}
 
 	@Test
@@ -180,6 +195,30 @@ class OnceMistakesTests {
 
 		@DistributedLock(key = "#mail", mode = LockMode.CORRECTNESS, once = "forever")
 		public void send(UUID mail) {
+		}
+
+	}
+
+	static class Cleanup {
+
+		@DistributedLock(key = "#root.methodName", mode = LockMode.CORRECTNESS, once = "1d")
+		public void run() {
+		}
+
+	}
+
+	static class Export {
+
+		@DistributedLock(key = "#root.methodName", mode = LockMode.CORRECTNESS, once = "1d")
+		public void run() {
+		}
+
+	}
+
+	static class Named {
+
+		@DistributedLock(key = "${job.key}", mode = LockMode.CORRECTNESS, once = "* * * * * *")
+		public void run() {
 		}
 
 	}
