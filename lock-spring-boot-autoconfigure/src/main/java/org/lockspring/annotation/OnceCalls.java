@@ -42,7 +42,7 @@ final class OnceCalls {
 			return true;
 		}
 		if (once.job() != null) {
-			this.runs.get().awaitTick(lock.request().key(), once.job());
+			this.runs.get().awaitTick(once.job());
 			return true;
 		}
 		if (lock.onBusy() == OnBusy.THROW) {

@@ -121,7 +121,7 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	public <T extends @Nullable Object> T execute(LockLease lease, RunPeriods periods,
 			MethodCallback<T, Throwable> callback, Function<LockRun, T> done) throws Throwable {
 		OnceJob job = new OnceJob(lease.key(), periods, true, false);
-		awaitTick(lease.key(), job);
+		awaitTick(job);
 		return execute(lease, job, callback, done);
 	}
 
@@ -139,26 +139,25 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	public <T extends @Nullable Object> T executeAtMostOnce(LockLease lease, RunPeriods periods,
 			MethodCallback<T, Throwable> callback, Function<LockRun, T> done) throws Throwable {
 		OnceJob job = new OnceJob(lease.key(), periods, false, false);
-		awaitTick(lease.key(), job);
+		awaitTick(job);
 		return execute(lease, job, callback, done);
 	}
 
 	/**
 	 * Wait for the next tick of the database's clock if a call seems to be meant for it:
-	 * for a minute, a quarter of the period, or a quarter of the time since the previous
-	 * call with this key, whichever is least. Call this before the lock is acquired. An
+	 * for a minute, a quarter of the period, or a quarter of the time since the job's
+	 * previous call, whichever is least. Call this before the lock is acquired. An
 	 * interrupt ends the wait, and remains set.
-	 * @param key the key of the lock
 	 * @param job the job
 	 * @throws LockUnavailableException if the database does not answer
 	 */
-	public void awaitTick(String key, OnceJob job) {
+	public void awaitTick(OnceJob job) {
 		if (!job.periods().isPeriodic()) {
 			return;
 		}
 		Instant now = this.store.now();
 		RunPeriod period = job.periods().containing(now);
-		Duration left = this.early.waitTime(this.names.of(key), period, now);
+		Duration left = this.early.waitTime(job, period, now);
 		try {
 			// The database's clock may be a little slower than this one
 			for (int waits = 0; waits < 2 && left.compareTo(Duration.ZERO) > 0; waits++) {

@@ -3,6 +3,7 @@ package org.lockspring.once;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -156,6 +157,21 @@ class JobLifeTests {
 		assertThat(VirtualRuns.call(runs, job, false).begin()).hasToString("2026-06-01T00:00Z");
 		assertThat(this.store.time).isEqualTo("2026-06-01T00:00:00Z");
 		assertThatIllegalStateException().isThrownBy(CurrentRun::period);
+	}
+
+	@Test
+	void requestsToABusyEndpointDoNotWaitButAllCallsOfAnEarlySchedulerDo() {
+		OnceJob job = new OnceJob("bonus:{}", RunPeriods.parse("1d", ZoneOffset.UTC), true, false);
+		RunPeriod day = job.periods().containing(time("2026-05-31T12:00"));
+		EarlyCalls endpoint = new EarlyCalls();
+		for (Instant now = time("2026-05-31T23:58"); now.isBefore(time("2026-06-01T00:00")); now = now.plusSeconds(1)) {
+			assertThat(endpoint.waitTime(job, day, now)).isZero();
+		}
+		EarlyCalls scheduler = new EarlyCalls();
+		assertThat(scheduler.waitTime(job, day, time("2026-05-31T00:00"))).isZero();
+		for (int tenant = 0; tenant < 3; tenant++) {
+			assertThat(scheduler.waitTime(job, day, Instant.parse("2026-05-31T23:59:30Z"))).hasSeconds(30);
+		}
 	}
 
 	@Test

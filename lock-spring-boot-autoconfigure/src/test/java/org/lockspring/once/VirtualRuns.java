@@ -71,7 +71,7 @@ class VirtualRuns implements RunStore {
 		LockLease lease = (LockLease) Proxy.newProxyInstance(LockLease.class.getClassLoader(),
 				new Class<?>[] { LockLease.class }, (proxy, method, args) -> job.name());
 		AtomicReference<RunPeriod> served = new AtomicReference<>();
-		runs.awaitTick(job.name(), job);
+		runs.awaitTick(job);
 		try {
 			runs.execute(lease, job, new MethodCallback<Object, Throwable>() {
 
