@@ -122,6 +122,7 @@ public final class FaultProxy implements AutoCloseable {
 	 * is awaited, and both sides are closed in place of passing it on.
 	 */
 	public void cutAfterRequest() {
+		this.connections.forEach(ProxiedConnection::forgetAnsweredRequests);
 		this.faults.cut(1);
 	}
 

@@ -2,10 +2,13 @@ package org.lockspring.testing;
 
 import java.io.EOFException;
 import java.io.UncheckedIOException;
+import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.AfterEach;
@@ -109,6 +112,22 @@ class FaultProxyTests {
 		await().untilAsserted(() -> assertThat(this.proxy.cut()).isOne());
 		try (RespConnection next = newClient()) {
 			assertThat(next.command("INCR", "count")).isEqualTo(2L);
+		}
+	}
+
+	@Test
+	void cutsTheRightReplyAfterARequestThatHadNoneOfItsOwn() throws Exception {
+		try (Socket socket = new Socket("127.0.0.1", this.proxy.port())) {
+			AtomicInteger parts = new AtomicInteger();
+			this.proxy.only((request) -> parts.incrementAndGet() > 2);
+			socket.getOutputStream().write("PI".getBytes(StandardCharsets.US_ASCII));
+			await().until(() -> parts.get() == 1);
+			socket.getOutputStream().write("NG\r\n".getBytes(StandardCharsets.US_ASCII));
+			assertThat(socket.getInputStream().readNBytes(7)).asString(StandardCharsets.US_ASCII)
+				.isEqualTo("+PONG\r\n");
+			this.proxy.cutAfterRequest();
+			socket.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
+			assertThat(socket.getInputStream().read()).isEqualTo(-1);
 		}
 	}
 

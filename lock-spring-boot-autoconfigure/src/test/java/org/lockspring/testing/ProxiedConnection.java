@@ -119,6 +119,11 @@ final class ProxiedConnection {
 		return true;
 	}
 
+	/** Replies that the server has sent together leave fates behind for later ones. */
+	void forgetAnsweredRequests() {
+		this.fates.removeIf(Fate.PASS::equals);
+	}
+
 	void close() {
 		this.closed = true;
 		closeQuietly(this.client);
