@@ -15,13 +15,14 @@ import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
 
 /**
  * Records each period of one scheduled job that has ended without a run. Every instance
- * checks, and the one that records a period logs it. Not thread-safe.
+ * checks, and one of them logs. Not thread-safe.
  */
 final class MissedPeriods {
 
@@ -73,17 +74,7 @@ final class MissedPeriods {
 		RunPeriod current = this.job.periods().containing(now);
 		if (!current.equals(this.checked)) {
 			List<StoredRun> runs = this.history.until(this.name, this.job, current);
-			List<RunPeriod> recorded = new ArrayList<>();
-			try {
-				for (RunPeriod period : unsettled(runs, current)) {
-					if (record(period, now)) {
-						recorded.add(period);
-					}
-				}
-			}
-			finally {
-				log(recorded, runs);
-			}
+			log(record(unsettled(runs, current), now), runs);
 			this.checked = current;
 		}
 		return Duration.between(now, current.end().toInstant());
@@ -154,9 +145,22 @@ final class MissedPeriods {
 			.isPresent();
 	}
 
-	private boolean record(RunPeriod period, Instant now) {
-		return this.store.add(period.run(this.name, Outcome.MISSED, this.instance, now),
-				this.history.settling(this.job, period)) == null;
+	/**
+	 * Record periods, and return those to log. Instances that start together share the
+	 * records, so the one that writes the last of them logs them all.
+	 */
+	private List<RunPeriod> record(List<RunPeriod> periods, Instant now) {
+		List<RunPeriod> missed = new ArrayList<>();
+		boolean last = false;
+		for (RunPeriod period : periods) {
+			LockRun other = this.store.add(period.run(this.name, Outcome.MISSED, this.instance, now),
+					this.history.settling(this.job, period));
+			if (other == null || other.outcome() == Outcome.MISSED) {
+				missed.add(period);
+				last = other == null;
+			}
+		}
+		return last ? missed : List.of();
 	}
 
 	private void log(List<RunPeriod> missed, List<StoredRun> runs) {

@@ -13,6 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
+import org.lockspring.backend.RivalSearch;
+import org.lockspring.backend.StoredRun;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -200,6 +202,32 @@ class JobLifeTests {
 		VirtualRuns.call(runs, job, false);
 		watcher.check();
 		assertThat(missed()).containsExactly("2026-01-05T00:00:00Z");
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void instancesThatShareTheRecordsOfAnOutageLogItOnce(CapturedOutput output) {
+		OnceJob job = job("@daily", "UTC");
+		VirtualRuns shared = new VirtualRuns(time("2026-01-05T09:00")) {
+
+			private boolean joined;
+
+			@Override
+			public LockRun add(StoredRun stored, RivalSearch rival) {
+				LockRun other = super.add(stored, rival);
+				if (stored.run().outcome() == Outcome.MISSED && !this.joined) {
+					this.joined = true;
+					start().missedPeriods("job", job).check();
+				}
+				return other;
+			}
+
+		};
+		VirtualRuns.call(shared.start(), job, false);
+		shared.time = time("2026-01-09T09:00");
+		shared.start().missedPeriods("job", job).check();
+		assertThat(shared.settled("job")).hasSize(4);
+		assertThat(output).containsOnlyOnce("The scheduled work");
 	}
 
 	@Test
