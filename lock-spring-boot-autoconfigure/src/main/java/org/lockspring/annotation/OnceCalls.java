@@ -59,7 +59,12 @@ final class OnceCalls {
 			throws Throwable {
 		OnceJob job = Objects.requireNonNull(Objects.requireNonNull(lock.once()).job());
 		try {
-			return this.runs.get().execute(lease, job, work, done);
+			return this.runs.get().execute(lease, job, work, (run) -> {
+				// A skipped call writes nothing, and must not be reported for an unused
+				// token
+				var unused = lease.fencingToken();
+				return done.apply(run);
+			});
 		}
 		catch (WorkAlreadyDoneException inner) {
 			// The method's own work is reported through 'done'
@@ -67,7 +72,7 @@ final class OnceCalls {
 				.report(method.toString(),
 						"the WorkAlreadyDoneException of an inner call has ended it, so that its own work has failed, "
 								+ "and its caller can mistake that for work that is done",
-						"Catch the exception around the inner call, or give the inner method onBusy = OnBusy.SKIP");
+						"Catch the exception around the inner call, and go on or throw an exception of your own");
 			throw new WorkAlreadyDoneException(lease.key(), inner);
 		}
 	}

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.UUID;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
@@ -17,6 +18,8 @@ import org.lockspring.once.CurrentRun;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.RunPeriod;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -117,6 +120,16 @@ class OnceMistakesTests {
 			assertThat(context.getBean(JdbcTemplate.class).queryForList("SELECT name FROM lock_run", String.class))
 				.containsExactly("application:job:{yearly}");
 		});
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void skippedCallIsNotSuspectedOfUnfencedWrites(CapturedOutput output) {
+		application(Configured.class).withPropertyValues("job.once=0 0 0 29 2 *").run((context) -> {
+			assertThat(context.getBean(Configured.class).run()).isEqualTo("done");
+			assertThat(context.getBean(Configured.class).run()).isNull();
+		});
+		assertThat(output).doesNotContain("no fenced transaction");
 	}
 
 	@Test
