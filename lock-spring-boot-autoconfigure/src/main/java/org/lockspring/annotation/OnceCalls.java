@@ -17,7 +17,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * What {@code once} adds to a call, before its lock and under it.
+ * Applies {@code once} to a call, before its lock and under it.
  */
 final class OnceCalls {
 

@@ -8,7 +8,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.StringUtils;
 
 /**
- * What looks like a mistake, but is intended.
+ * Settings that look like mistakes, but are intended.
  *
  * @param properties Properties that are never reported as mistakes, with all names below
  * them: the application's own, and those whose unusual value is intended.

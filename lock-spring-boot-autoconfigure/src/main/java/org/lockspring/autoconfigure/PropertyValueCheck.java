@@ -24,7 +24,7 @@ record PropertyValueCheck(Binder binder, Intentions intentions, LockMistakes mis
 	private static final Pattern PADDED = Pattern.compile("[\\s\"'].*|.*[\\s\"']",
 			Pattern.DOTALL | Pattern.UNICODE_CHARACTER_CLASS);
 
-	/** What applies instead of an empty value, where that decides who excludes whom. */
+	/** The fallback for an empty value, where that decides who excludes whom. */
 	private static final Map<String, String> FALLBACKS = Map.of(NAMESPACE, "the application's name is the namespace",
 			"lock.efficiency.backend", "the locks are in whichever store is available", "lock.correctness.backend",
 			"the locks are in whichever store is available", "lock.tables.schema",

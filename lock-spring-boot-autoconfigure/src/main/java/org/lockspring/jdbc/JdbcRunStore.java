@@ -297,7 +297,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 		private final StoredRun stored;
 
-		/** Is {@code null} if the primary key is enough. */
+		/** The search for a rival; {@code null} if the primary key is enough. */
 		private final @Nullable RivalSearch rival;
 
 		private final long start = System.nanoTime();

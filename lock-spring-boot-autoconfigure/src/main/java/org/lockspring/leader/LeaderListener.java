@@ -38,7 +38,9 @@ final class LeaderListener implements GenericApplicationListener {
 
 	private static final ResolvableType UNRELATED = payload(Void.class);
 
-	/** What lets a condition depend on more than the name: beans, classes, the token. */
+	/**
+	 * Matches a condition that depends on more than the name: beans, classes, the token.
+	 */
 	private static final Pattern CHANGING = Pattern.compile("@|\\bT\\s*\\(|\\bnew\\b|[fF]encingToken");
 
 	private final AbstractApplicationContext context;

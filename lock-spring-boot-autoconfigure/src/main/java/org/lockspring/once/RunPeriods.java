@@ -34,7 +34,7 @@ public final class RunPeriods {
 
 	private final ZoneId zone;
 
-	/** Is {@code null} if there is only one period. */
+	/** The ticks; {@code null} if there is only one period. */
 	private final @Nullable Ticks ticks;
 
 	private final boolean scheduled;
