@@ -96,6 +96,7 @@ final class Campaign {
 	private static Database database(Backend backend) {
 		return switch (backend) {
 			case TRANSACTION_MARIADB -> Database.MARIADB;
+			case REDIS_MYSQL, TRANSACTION_MYSQL -> Database.MYSQL;
 			case TRANSACTION_H2 -> Database.H2;
 			default -> Database.POSTGRESQL;
 		};

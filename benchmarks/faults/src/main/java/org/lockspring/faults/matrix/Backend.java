@@ -15,6 +15,13 @@ public enum Backend {
 	/** One Redis, or its standby. */
 	REDIS(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.CONNECTIONS_KILLED))),
 
+	/**
+	 * The same, with the fenced data in MySQL, under the faults that produce stale
+	 * holders or undo a claim.
+	 */
+	REDIS_MYSQL(EnumSet.of(Nemesis.WORKER_PAUSE, Nemesis.WORKER_KILL, Nemesis.STORE_EMPTY, Nemesis.STORE_FAILOVER,
+			Nemesis.CONNECTIONS_KILLED, Nemesis.PARTITION, Nemesis.LATE_REPLIES, Nemesis.COMBINED)),
+
 	/** Three independent servers of Redis. */
 	REDLOCK(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.CONNECTIONS_KILLED, Nemesis.STORE_FAILOVER,
 			Nemesis.STORE_EMPTY_CLOCK_BACK))),
@@ -41,6 +48,9 @@ public enum Backend {
 
 	/** The same with MariaDB. */
 	TRANSACTION_MARIADB(ofTransactions()),
+
+	/** The same with MySQL. */
+	TRANSACTION_MYSQL(ofTransactions()),
 
 	/** The same with H2, whose databases would not survive a restart. */
 	TRANSACTION_H2(

@@ -30,20 +30,22 @@ public record Expectations(Set<Promise> broken, String reason) {
 	 */
 	public static Expectations of(Backend backend, Nemesis nemesis) {
 		return switch (backend) {
-			case REDIS -> redis(nemesis);
+			case REDIS, REDIS_MYSQL -> redis(nemesis);
 			case REDLOCK ->
 				(nemesis == Nemesis.STORE_CLOCK_AHEAD)
 						? new Expectations(EXCLUSION,
-								"a clock that jumps forgets entries; two of three tolerate none that forgets")
+								"a clock jump expires entries, and a 2-of-3 quorum tolerates no data loss")
 						: EVERYTHING;
-			case ETCD, ZOOKEEPER -> (nemesis == Nemesis.STORE_EMPTY)
-					? new Expectations(EXCLUSION_AND_TOKENS,
-							"the store counts anew: applications refuse its tokens until they are started again")
-					: EVERYTHING;
+			case ETCD,
+					ZOOKEEPER ->
+				(nemesis == Nemesis.STORE_EMPTY)
+						? new Expectations(EXCLUSION_AND_TOKENS,
+								"the counter starts over, so applications reject its tokens until they restart")
+						: EVERYTHING;
 			case JDBC -> (nemesis == Nemesis.STORE_EMPTY)
-					? new Expectations(EXCLUSION, "the entry is gone; tokens go on from the database's clock")
+					? new Expectations(EXCLUSION, "the entry is lost; tokens continue from the database's clock")
 					: EVERYTHING;
-			case TRANSACTION_MARIADB -> new Expectations(EnumSet.of(Promise.ONE_VALID_HOLDER),
+			case TRANSACTION_MARIADB, TRANSACTION_MYSQL -> new Expectations(EnumSet.of(Promise.ONE_VALID_HOLDER),
 					"a rollback by the database ends the lock, and the holder notices before its commit");
 			case TRANSACTION -> (nemesis == Nemesis.STORE_KILL || nemesis == Nemesis.CONNECTIONS_KILLED)
 					? new Expectations(EnumSet.of(Promise.ONE_VALID_HOLDER),
@@ -58,10 +60,10 @@ public record Expectations(Set<Promise> broken, String reason) {
 	private static Expectations redis(Nemesis nemesis) {
 		return switch (nemesis) {
 			case STORE_EMPTY, STORE_TRUNCATED, STORE_FAILOVER ->
-				new Expectations(EXCLUSION, "the entry is forgotten; tokens go on from the server's clock");
-			case STORE_CLOCK_AHEAD -> new Expectations(EXCLUSION, "entries end by the server's clock");
+				new Expectations(EXCLUSION, "the entry is lost; tokens continue from the server's clock");
+			case STORE_CLOCK_AHEAD -> new Expectations(EXCLUSION, "entries expire by the server's clock");
 			case STORE_EMPTY_CLOCK_BACK -> new Expectations(EXCLUSION_AND_TOKENS,
-					"counter and clock both gone: tokens fall, and the resource refuses them until they have risen again");
+					"tokens decrease, and the resource rejects them until they have caught up");
 			default -> EVERYTHING;
 		};
 	}

@@ -56,7 +56,7 @@ public final class Matrix {
 	private static List<String> workloads(Backend backend) {
 		return switch (backend) {
 			case TRANSACTION -> Assignment.IN_TRANSACTIONS;
-			case TRANSACTION_MARIADB -> Assignment.AFTER_DEADLOCKS;
+			case TRANSACTION_MARIADB, TRANSACTION_MYSQL -> Assignment.AFTER_DEADLOCKS;
 			case TRANSACTION_H2 -> Assignment.WITHOUT_SAVEPOINTS;
 			default -> Assignment.ALL;
 		};

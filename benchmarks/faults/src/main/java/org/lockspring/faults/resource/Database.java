@@ -1,6 +1,7 @@
 package org.lockspring.faults.resource;
 
 import org.lockspring.testing.MariaDbServer;
+import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -61,6 +62,31 @@ public enum Database {
 		@Override
 		public void crash() {
 			MariaDbServer.crash();
+		}
+
+	},
+
+	/** As MariaDB, with another server and driver. */
+	MYSQL(MARIADB.numbered, MARIADB.jpa, MARIADB.killers) {
+
+		@Override
+		DriverManagerDataSource create() {
+			return MySqlServer.freshDatabase();
+		}
+
+		@Override
+		public void pause() {
+			MySqlServer.pause();
+		}
+
+		@Override
+		public void resume() {
+			MySqlServer.resume();
+		}
+
+		@Override
+		public void crash() {
+			MySqlServer.crash();
 		}
 
 	},

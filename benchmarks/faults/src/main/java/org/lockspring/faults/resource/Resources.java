@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
@@ -64,6 +65,10 @@ public final class Resources implements AutoCloseable {
 				FOR EACH ROW EXECUTE FUNCTION sleep();
 			""";
 
+	/** MySQL has no deferred triggers, so it sleeps in the last statement instead. */
+	private static final String[] SLOW_STATEMENT = { "CREATE TABLE slow_commit (seconds FLOAT NOT NULL)",
+			"CREATE TRIGGER slow AFTER INSERT ON slow_commit FOR EACH ROW DO SLEEP(NEW.seconds)" };
+
 	private final Database database;
 
 	private final DriverManagerDataSource dataSource;
@@ -95,6 +100,9 @@ public final class Resources implements AutoCloseable {
 			.execute(this.dataSource);
 		if (database == Database.POSTGRESQL) {
 			this.jdbc.execute(SLOW_COMMIT);
+		}
+		else if (database == Database.MYSQL) {
+			Stream.of(SLOW_STATEMENT).forEach(this.jdbc::execute);
 		}
 	}
 

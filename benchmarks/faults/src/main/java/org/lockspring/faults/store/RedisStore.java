@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.faults.resource.Resources;
 import org.lockspring.faults.worker.Workers;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.RedisServer;
@@ -38,14 +39,20 @@ final class RedisStore implements Store {
 		.mapToObj((worker) -> FaultProxy.to(this.server))
 		.toList();
 
+	private final Resources resources;
+
+	RedisStore(Resources resources) {
+		this.resources = resources;
+	}
+
 	static RedisServer start(@Nullable SteppedClock clock) {
 		return (clock != null) ? RedisServer.start(clock, CONFIGURATION) : RedisServer.start(CONFIGURATION);
 	}
 
 	@Override
 	public Map<String, String> properties(int worker) {
-		return Map.of("spring.data.redis.host", "127.0.0.1", "spring.data.redis.port",
-				String.valueOf(this.links.get(worker).port()));
+		return Map.of("lock.efficiency.backend", "redis", "lock.correctness.backend", "redis", "spring.data.redis.host",
+				"127.0.0.1", "spring.data.redis.port", String.valueOf(this.links.get(worker).port()));
 	}
 
 	@Override
@@ -61,6 +68,12 @@ final class RedisStore implements Store {
 	@Override
 	public void resume(int index) {
 		this.server.resume();
+	}
+
+	/** Those to the fenced data: a claim ends with its connection. */
+	@Override
+	public void killConnections() {
+		this.resources.killConnections();
 	}
 
 	@Override

@@ -19,12 +19,12 @@ public final class Stores {
 	 */
 	public static Store start(Backend backend, Resources resources) {
 		return switch (backend) {
-			case REDIS -> new RedisStore();
+			case REDIS, REDIS_MYSQL -> new RedisStore(resources);
 			case REDLOCK -> new RedlockStore();
 			case ETCD -> new EtcdStore();
 			case ZOOKEEPER -> new ZooKeeperStore();
 			case JDBC -> new JdbcStore(resources);
-			case TRANSACTION, TRANSACTION_MARIADB, TRANSACTION_H2 -> new TransactionStore(resources);
+			case TRANSACTION, TRANSACTION_MARIADB, TRANSACTION_MYSQL, TRANSACTION_H2 -> new TransactionStore(resources);
 		};
 	}
 

@@ -6,7 +6,7 @@ import java.util.Random;
 import org.springframework.stereotype.Component;
 
 /**
- * Four counters in PostgreSQL.
+ * Four counters in the database.
  */
 @Component
 public class Counter implements Workload {

@@ -10,7 +10,7 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 /**
- * Values in PostgreSQL that are read, and written back after a while: an update is lost
+ * Values in the database that are read, and written back after a while: an update is lost
  * whenever two do so at once. Nothing here knows of the library's fence.
  */
 @Component

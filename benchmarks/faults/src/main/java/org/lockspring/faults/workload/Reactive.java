@@ -20,7 +20,7 @@ import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Mono;
 
 /**
- * A counter in PostgreSQL that reactive transactions change.
+ * A counter in the database that reactive transactions change.
  */
 @Component
 public class Reactive implements Workload {
@@ -45,7 +45,8 @@ public class Reactive implements Workload {
 			.get(ConnectionFactoryOptions.parse(properties.determineUrl().replaceFirst("jdbc", "r2dbc"))
 				.mutate()
 				.option(ConnectionFactoryOptions.USER, properties.determineUsername())
-				.option(ConnectionFactoryOptions.PASSWORD, properties.determinePassword())
+				.option(ConnectionFactoryOptions.PASSWORD,
+						Objects.requireNonNullElse(properties.determinePassword(), ""))
 				.build());
 		DatabaseClient database = DatabaseClient.create(connections);
 		// The database may be starting too
@@ -70,22 +71,23 @@ public class Reactive implements Workload {
 		Long token = Objects.requireNonNull(holding.token(key));
 		Connected connected = Objects.requireNonNull(this.connected);
 		DatabaseClient database = connected.database();
-		Mono<Void> increment = database.sql("SELECT value FROM resource WHERE name = $1")
-			.bind(0, key)
+		Mono<Void> increment = database.sql("SELECT value FROM resource WHERE name = :name")
+			.bind("name", key)
 			.mapValue(Long.class)
 			.one()
 			.delayElement(Duration.ofMillis(step.pace().millis(step.random())))
-			.flatMap((value) -> database.sql("UPDATE resource SET value = $1 WHERE name = $2")
-				.bind(0, value + 1)
-				.bind(1, key)
+			.flatMap((value) -> database.sql("UPDATE resource SET value = :value WHERE name = :name")
+				.bind("value", value + 1)
+				.bind("name", key)
 				.then()
 				.then(database
-					.sql("INSERT INTO accepted (name, operation, token, was, became) VALUES ($1, $2, $3, $4, $5)")
-					.bind(0, key)
-					.bind(1, step.operation())
-					.bind(2, token)
-					.bind(3, value)
-					.bind(4, value + 1)
+					.sql("INSERT INTO accepted (name, operation, token, was, became) "
+							+ "VALUES (:name, :operation, :token, :was, :became)")
+					.bind("name", key)
+					.bind("operation", step.operation())
+					.bind("token", token)
+					.bind("was", value)
+					.bind("became", value + 1)
 					.then()));
 		connected.transaction().transactional(increment).block();
 	}

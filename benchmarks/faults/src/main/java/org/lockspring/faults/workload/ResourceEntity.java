@@ -6,7 +6,7 @@ import jakarta.persistence.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value in PostgreSQL, as JPA has it. Without a version: only the lock protects it.
+ * A value in the database, as JPA has it. Without a version: only the lock protects it.
  */
 @Entity
 @Table(name = "resource")

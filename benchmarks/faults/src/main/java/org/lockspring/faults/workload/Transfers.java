@@ -6,7 +6,7 @@ import java.util.Random;
 import org.springframework.stereotype.Component;
 
 /**
- * Transfers between four accounts in PostgreSQL, each under two locks.
+ * Transfers between four accounts in the database, each under two locks.
  */
 @Component
 public class Transfers implements Workload {
