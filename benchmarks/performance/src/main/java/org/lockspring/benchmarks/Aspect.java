@@ -26,7 +26,7 @@ final class Aspect implements Workload {
 
 	@Override
 	public String title() {
-		return "In-memory backend, own keys, 1 thread";
+		return "In-memory backend, uncontended, 1 thread";
 	}
 
 	@Override

@@ -20,7 +20,7 @@ final class Commands implements Workload {
 
 	@Override
 	public String title() {
-		return "Commands and round trips of one pair of acquisition and release";
+		return "Commands and round trips per acquire and release";
 	}
 
 	@Override

@@ -19,7 +19,7 @@ final class Processor implements Workload {
 
 	@Override
 	public String title() {
-		return "Time of processors of one pair, own keys, 16 threads";
+		return "CPU time per acquire and release, uncontended, 16 threads";
 	}
 
 	@Override

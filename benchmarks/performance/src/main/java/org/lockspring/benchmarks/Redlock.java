@@ -24,7 +24,7 @@ final class Redlock implements Workload {
 
 	@Override
 	public String title() {
-		return "Redlock, own keys, 1 thread";
+		return "Redlock, uncontended, 1 thread";
 	}
 
 	@Override

@@ -44,9 +44,9 @@ final class StorePairs implements Workload {
 	@Override
 	public String title() {
 		return switch (this.ours) {
-			case ETCD -> "etcd, one server, own keys, 1 thread";
-			case ZOOKEEPER -> "ZooKeeper, one server, own keys, 1 thread";
-			default -> "PostgreSQL, own keys, 1 thread";
+			case ETCD -> "etcd, one server, uncontended, 1 thread";
+			case ZOOKEEPER -> "ZooKeeper, one server, uncontended, 1 thread";
+			default -> "PostgreSQL, uncontended, 1 thread";
 		};
 	}
 

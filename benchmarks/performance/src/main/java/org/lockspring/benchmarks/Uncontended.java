@@ -38,7 +38,7 @@ final class Uncontended implements Workload {
 
 	@Override
 	public String title() {
-		return "Own keys, %,d %s".formatted(this.threads,
+		return "Uncontended, %,d %s".formatted(this.threads,
 				this.virtual ? "virtual threads" : (this.threads > 1) ? "threads" : "thread");
 	}
 
