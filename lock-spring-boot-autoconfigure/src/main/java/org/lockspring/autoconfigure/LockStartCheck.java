@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -38,9 +39,13 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 					.formatted(methods));
 			}
 			this.requirements.forEach((requirement) -> requirement.check(mode, backend, methods));
-			this.assumptions.ifAvailable((available) -> available.use(mode));
 		});
-		this.assumptions.ifAvailable(LockAssumptions::require);
+		this.assumptions.ifAvailable((available) -> {
+			Stream.of(LockMode.values())
+				.filter((mode) -> !this.definitions.methods(mode).isEmpty())
+				.forEach(available::use);
+			available.require();
+		});
 	}
 
 	/**

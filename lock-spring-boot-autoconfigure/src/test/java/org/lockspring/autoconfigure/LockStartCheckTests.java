@@ -151,6 +151,17 @@ class LockStartCheckTests {
 	}
 
 	@Test
+	void assumptionsOfTheTransactionBackendAreCheckedBeforeTheFirstCall() {
+		this.withDatabase
+			.withPropertyValues("lock.correctness.backend=transaction", "lock.correctness.unmet-assumptions=fail",
+					"lock.fencing.jdbc.initialize-schema=never")
+			.withBean(Correct.class)
+			.run((context) -> assertThat(context.getBean(LockAssumptions.class).latest())
+				.anyMatch((result) -> result.source().equals("transaction"))
+				.noneMatch((result) -> result.finding() == Finding.VIOLATED));
+	}
+
+	@Test
 	void unmetAssumptionsCanBeIgnored(CapturedOutput output) {
 		this.withDatabase.withPropertyValues("lock.correctness.unmet-assumptions=ignore")
 			.withBean(Correct.class)
