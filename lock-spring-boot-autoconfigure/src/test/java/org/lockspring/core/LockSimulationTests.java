@@ -70,8 +70,9 @@ class LockSimulationTests {
 			.mapToObj(LockSimulation::transitions)
 			.flatMap(Set::stream)
 			.collect(Collectors.toSet());
-		Set<String> drawn = Pattern.compile("\\b[A-Z]+ --> [A-Z]+\\b")
-			.matcher(Files.readString(Path.of("../docs/lifecycle.md")))
+		// Single letters belong to another diagram of the page
+		Set<String> drawn = Pattern.compile("\\b[A-Z]{2,} --> [A-Z]{2,}\\b")
+			.matcher(Files.readString(Path.of("../docs/architecture.md")))
 			.results()
 			.map(MatchResult::group)
 			.collect(Collectors.toSet());
