@@ -132,8 +132,9 @@ class FencingGuideTests {
 
 	@Test
 	void codeIsThatOfTheGuide() throws IOException {
-		// The tests of the package "web" run the example for HTTP
-		String guide = Files.readString(Path.of("../docs/fencing.md")).replaceFirst("(?s)## HTTP.*?\n## ", "## ");
+		// The recipes have tests of their own
+		String guide = Files.readString(Path.of("../docs/fencing.md"))
+			.replaceFirst("(?s)## Fencing by hand.*?\n## ", "## ");
 		List<MatchResult> blocks = JAVA.matcher(guide).results().toList();
 		assertThat(blocks).hasSizeGreaterThan(4);
 		String source = words(
