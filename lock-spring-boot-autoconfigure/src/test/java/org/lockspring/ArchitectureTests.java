@@ -73,14 +73,14 @@ class ArchitectureTests {
 	private static final String AUTOCONFIGURE = "autoconfigure";
 
 	/** Layer 2, each the home of one library. They do not know each other. */
-	private static final Set<String> LIBRARIES = Set.of("redis", "etcd", "zookeeper", "jdbc", "memory", "mongodb");
+	private static final Set<String> LIBRARIES = Set.of("redis", "etcd", "zookeeper", "jdbc", "mongodb");
 
 	/**
 	 * Layer 4, where a user's call arrives, or what takes part in the life of a lease.
 	 * They do not know each other.
 	 */
 	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis");
+			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "memory");
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -322,6 +322,9 @@ class ArchitectureTests {
 			if (entrance.equals("jpa")) {
 				below.add("backend"); // it takes part in the transactions that a backend
 										// begins
+			}
+			if (entrance.equals("memory")) {
+				below.add("backend"); // a store, whose faults also end leases
 			}
 			if (entrance.equals("r2dbc")) {
 				below.add("sql");

@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.LockAttempt;
@@ -38,6 +39,8 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	private final AtomicLong counter = new AtomicLong();
 
 	private final LongSupplier clock;
+
+	private volatile boolean unavailable;
 
 	/** Create a backend without locks, whose first token is 1. */
 	public MemoryLockBackend() {
@@ -68,10 +71,22 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 		return CompletableFuture.completedFuture(acquire(attempt, ((Entry) entry).owner()));
 	}
 
+	private Acquisition acquire(LockAttempt attempt, String replaced) {
+		return this.unavailable ? outage(attempt) : store(attempt, replaced);
+	}
+
+	private static Acquisition outage(LockAttempt attempt) {
+		return new Acquisition.Refused(new LockUnavailableException(
+				("Lock %s could not be acquired: a test has called LockFaults.makeUnavailable. "
+						+ "LockFaults.reset ends the outage")
+					.formatted(attempt.description()),
+				null, true));
+	}
+
 	/**
 	 * Synchronized, because tokens must rise in the order in which entries are created.
 	 */
-	private synchronized Acquisition acquire(LockAttempt attempt, String replaced) {
+	synchronized Acquisition store(LockAttempt attempt, String replaced) {
 		long now = this.clock.getAsLong();
 		long end = now + attempt.ttl().toNanos();
 		Held held = this.entries.compute(attempt.name(), (name, present) -> {
@@ -129,6 +144,10 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	 */
 	public void reset() {
 		this.entries.clear();
+	}
+
+	void setAvailable(boolean available) {
+		this.unavailable = !available;
 	}
 
 	private record Held(String owner, @Nullable FencingToken token, long end) {

@@ -1,5 +1,5 @@
 /**
- * Locks within one JVM, for tests. They do not exclude other processes.
+ * Locks within one JVM, and their faults, for tests. They do not exclude other processes.
  */
 @NullMarked
 package org.lockspring.memory;

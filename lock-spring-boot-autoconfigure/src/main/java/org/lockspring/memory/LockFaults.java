@@ -1,0 +1,142 @@
+package org.lockspring.memory;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.StoredNames;
+import org.lockspring.core.LeaseParticipant;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.core.ManagedLease;
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/**
+ * Lets a test make the locks of a {@link MemoryLockBackend} busy, lost or unavailable.
+ * The library reacts as it does with a real store. Each fault is in force when its method
+ * returns. Thread-safe, but a fault affects all tests that share the backend.
+ * <p>
+ * A Spring Boot test with that backend can inject this class. Without Spring, use
+ * {@link #createTemplate()}.
+ *
+ * @since 0.1.0
+ */
+public final class LockFaults implements LeaseParticipant, AopInfrastructureBean {
+
+	/** In the format of the library's owners, so that exceptions can name the holder. */
+	private static final String RIVAL = "LockFaults since 1970-01-01T00:00:00Z rival";
+
+	private final MemoryLockBackend backend;
+
+	private final LockSettings settings;
+
+	/** Weak, because a participant is not told about every release. */
+	private final Set<ManagedLease> leases = Collections.newSetFromMap(new WeakHashMap<>());
+
+	/** The keys whose next holder loses its lock. */
+	private final Set<String> pendingLosses = new HashSet<>();
+
+	/**
+	 * Create an instance without faults.
+	 * @param backend the store of the locks
+	 * @param settings the settings of the template, which contain the namespace
+	 */
+	public LockFaults(MemoryLockBackend backend, LockSettings settings) {
+		this.backend = backend;
+		this.settings = settings;
+	}
+
+	/**
+	 * Create a template whose locks suffer these faults, for a test without Spring.
+	 * @return a template for both modes, which fences no transactions
+	 */
+	public LockTemplate createTemplate() {
+		return new LockTemplate(new LockBackends(this.backend, this.backend), this.settings, List.of(this));
+	}
+
+	/**
+	 * Let another instance hold a lock until {@link #reset()}. Of a lock with several
+	 * permits, it holds the first one. The others have the keys {@code key#2},
+	 * {@code key#3}, and so on.
+	 * @param key the key of the lock, with its expressions evaluated
+	 * @throws IllegalStateException if the application holds the lock
+	 */
+	public void makeBusy(String key) {
+		LockRequest request = LockRequest.of(key);
+		String name = new StoredNames(this.settings.namespace()).of(request.key());
+		LockAttempt attempt = new LockAttempt(name, RIVAL, LockMode.EFFICIENCY, Duration.ofDays(365), key);
+		if (this.backend.store(attempt, "") instanceof Acquisition.Busy) {
+			throw new IllegalStateException(("Lock %s cannot be made busy: the application holds it, or keeps it for "
+					+ "its minHold. Call lose or reset first")
+				.formatted(request.description()));
+		}
+	}
+
+	/**
+	 * Take a lock away from its current holders. If there are none, the next caller loses
+	 * it right after the acquisition, and its code runs with an invalid lease. Later
+	 * callers are not affected, so a retry succeeds.
+	 * @param key the key of the lock, with its expressions evaluated
+	 */
+	public void lose(String key) {
+		String checked = LockRequest.of(key).key();
+		List<ManagedLease> holders;
+		synchronized (this.leases) {
+			holders = this.leases.stream().filter((lease) -> lease.key().equals(checked) && lease.isValid()).toList();
+			if (holders.isEmpty()) {
+				this.pendingLosses.add(checked);
+			}
+		}
+		holders.forEach(LockFaults::revoke);
+	}
+
+	/**
+	 * Let the store fail every acquisition until {@link #reset()}, as in a transient
+	 * outage. Current holders keep their locks.
+	 */
+	public void makeUnavailable() {
+		this.backend.setAvailable(false);
+	}
+
+	/**
+	 * End all faults, and {@linkplain MemoryLockBackend#reset() remove all locks}. Call
+	 * this method after each test.
+	 */
+	public void reset() {
+		synchronized (this.leases) {
+			this.pendingLosses.clear();
+			this.leases.clear();
+		}
+		this.backend.reset();
+		this.backend.setAvailable(true);
+	}
+
+	/** Called by the library, not by tests. */
+	@Override
+	public void acquired(ManagedLease lease) {
+		if (lease.isSent()) {
+			return;
+		}
+		boolean lost;
+		synchronized (this.leases) {
+			this.leases.add(lease);
+			lost = this.pendingLosses.remove(lease.key());
+		}
+		if (lost) {
+			revoke(lease);
+		}
+	}
+
+	private static void revoke(ManagedLease lease) {
+		lease.lose(new IllegalStateException("a test has called LockFaults.lose"));
+	}
+
+}
