@@ -1,0 +1,116 @@
+package org.lockspring;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.resilience.retry.MethodRetryPredicate;
+
+/**
+ * Matches the lock failures that have committed nothing and can succeed on a retry: a
+ * busy lock, a {@linkplain LockUnavailableException#isRetryable() transient} outage, and
+ * a lost lock whose transaction was rolled back. Use it with
+ * {@code @Retryable(predicate = LockRetryPredicate.class)},
+ * {@code RetryPolicy.builder().predicate(...)} or Reactor's {@code Retry.filter(...)}.
+ * <p>
+ * An exception speaks only for the step that has failed, so the predicate does not know
+ * what the retried code has committed <em>before</em> that step:
+ * <ul>
+ * <li>A loss accounts for the earlier commits of each annotated method or callback around
+ * it that holds a {@link LockMode#CORRECTNESS} lock. It accounts for no others, such as
+ * those under a lease from {@code acquire} or a {@code LockRegistry}.</li>
+ * <li>A busy lock or an outage accounts for none. If a method commits, and then finds an
+ * inner lock busy or cannot claim its token in a second transaction, the predicate
+ * matches, and a retry repeats the first commit.</li>
+ * <li>No exception accounts for effects that no guard sees, such as an email.</li>
+ * </ul>
+ * Therefore, retry code that is a single transaction, or whose earlier steps are
+ * idempotent.
+ *
+ * @since 0.1.0
+ */
+public final class LockRetryPredicate implements Predicate<Throwable>, MethodRetryPredicate, AopInfrastructureBean {
+
+	/** Create a predicate. It is stateless and thread-safe. */
+	public LockRetryPredicate() {
+	}
+
+	@Override
+	public boolean test(Throwable failure) {
+		RuntimeException refusal = findRefusal(failure);
+		return refusal != null && !(refusal instanceof WorkAlreadyDoneException);
+	}
+
+	@Override
+	public boolean shouldRetry(Method method, Throwable failure) {
+		return test(failure);
+	}
+
+	/**
+	 * Return the exception with which a lock has refused a call that has committed
+	 * nothing, within the limits of this class.
+	 * <p>
+	 * Only {@link CompletionException} and {@link ExecutionException} are unwrapped. Any
+	 * other wrapper, such as that of a failed commit or of MyBatis, says nothing about
+	 * earlier statements. A call does not count as refused if any of its causes or
+	 * suppressed exceptions is a {@link LockOutcomeUnknownException} or an
+	 * {@link InterruptedException}.
+	 * @param failure the exception of the call
+	 * @return an exception that this predicate matches, or a
+	 * {@link WorkAlreadyDoneException} about the requested work, which no retry changes;
+	 * otherwise {@code null}
+	 */
+	public static @Nullable RuntimeException findRefusal(Throwable failure) {
+		if (rulesOutRetry(failure, Collections.newSetFromMap(new IdentityHashMap<>()))) {
+			return null;
+		}
+		Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+		Throwable current = failure;
+		while (current != null && seen.add(current) && !hidesLoss(current)) {
+			if (!(current instanceof CompletionException || current instanceof ExecutionException)) {
+				return isRefusal(current) ? (RuntimeException) current : null;
+			}
+			current = current.getCause();
+		}
+		return null;
+	}
+
+	private static boolean isRefusal(Throwable failure) {
+		return isLoss(failure) || failure instanceof LockNotAcquiredException
+				|| (failure instanceof LockUnavailableException unavailable && unavailable.isRetryable())
+				|| (failure instanceof WorkAlreadyDoneException done && !done.isFromInnerCall());
+	}
+
+	private static boolean isLoss(Throwable failure) {
+		return failure instanceof LockLostException || failure instanceof StaleFencingTokenException;
+	}
+
+	/**
+	 * A critical section checks for earlier commits only if it fails with the loss
+	 * itself. To any other exception, it only adds the loss as a suppressed one.
+	 */
+	private static boolean hidesLoss(Throwable failure) {
+		return !isLoss(failure) && Arrays.stream(failure.getSuppressed()).anyMatch(LockRetryPredicate::isLoss);
+	}
+
+	/**
+	 * Suppressed exceptions count, because a refusal replaces the exception of its
+	 * critical section, and keeps it there.
+	 */
+	private static boolean rulesOutRetry(Throwable failure, Set<Throwable> seen) {
+		return failure instanceof LockOutcomeUnknownException || failure instanceof InterruptedException
+				|| (seen.add(failure)
+						&& Stream.concat(Stream.ofNullable(failure.getCause()), Arrays.stream(failure.getSuppressed()))
+							.anyMatch((related) -> rulesOutRetry(related, seen)));
+	}
+
+}
