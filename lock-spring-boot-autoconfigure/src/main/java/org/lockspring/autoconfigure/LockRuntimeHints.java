@@ -3,6 +3,7 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRetryPredicate;
 import org.lockspring.backend.TransactionLocks;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
@@ -23,7 +24,7 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		hints.resources().registerPattern("org/lockspring/jdbc/*.sql");
 		ReflectionHints reflection = hints.reflection();
 		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "kotlin.reflect.full.KClasses",
-				"kotlinx.coroutines.reactor.MonoKt")) {
+				"kotlinx.coroutines.reactor.MonoKt", LockProblemDetailsAutoConfiguration.REACTIVE_ADVICE)) {
 			reflection.registerTypeIfPresent(classLoader, optional);
 		}
 		for (String wrapped : List.of("org.springframework.jdbc.datasource.ConnectionProxy", "java.sql.Statement",
@@ -36,6 +37,7 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
 				MemberCategory.ACCESS_DECLARED_FIELDS);
+		reflection.registerType(LockRetryPredicate.class, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",

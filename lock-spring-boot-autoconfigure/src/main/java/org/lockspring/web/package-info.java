@@ -1,5 +1,6 @@
 /**
- * Sends fencing tokens with HTTP requests, and receives them.
+ * Sends fencing tokens with HTTP requests, receives them, and answers the requests that a
+ * lock has refused.
  */
 @NullMarked
 package org.lockspring.web;

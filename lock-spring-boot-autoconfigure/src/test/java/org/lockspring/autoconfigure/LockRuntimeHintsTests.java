@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 
 import org.junit.jupiter.api.Test;
+import org.lockspring.LockRetryPredicate;
 import org.lockspring.annotation.DistributedLock;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
@@ -41,6 +42,12 @@ class LockRuntimeHintsTests {
 	void proxyOfJedisSubscriptionsIsIncluded() {
 		new LockRuntimeHints().registerHints(this.hints, getClass().getClassLoader());
 		assertThat(proxies().forInterfaces(RedisConnection.class)).accepts(this.hints);
+	}
+
+	@Test
+	void retryableCanCreateThePredicate() throws NoSuchMethodException {
+		new LockRuntimeHints().registerHints(this.hints, getClass().getClassLoader());
+		assertThat(reflection().onConstructorInvocation(LockRetryPredicate.class.getConstructor())).accepts(this.hints);
 	}
 
 	@Test

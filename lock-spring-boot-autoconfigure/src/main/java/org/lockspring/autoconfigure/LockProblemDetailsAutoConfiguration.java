@@ -1,0 +1,80 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+import org.lockspring.web.LockExceptionResolver;
+import org.lockspring.web.ReactiveLockExceptionHandler;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.http.codec.ServerCodecConfigurer;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.server.WebExceptionHandler;
+import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
+import reactor.core.publisher.Mono;
+
+/**
+ * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
+ * Auto-configuration} for the problem details of requests that a lock has refused. They
+ * apply if the application has a {@code ResponseEntityExceptionHandler}: its own, or the
+ * one that Spring Boot's {@code problemdetails.enabled} properties add.
+ *
+ * @since 0.1.0
+ */
+@AutoConfiguration(beforeName = "org.springframework.boot.webflux.autoconfigure.error.ErrorWebFluxAutoConfiguration")
+@ConditionalOnSwitch(name = "lock.problem-details.enabled", matchIfMissing = true)
+public final class LockProblemDetailsAutoConfiguration implements AopInfrastructureBean {
+
+	static final String REACTIVE_ADVICE = "org.springframework.web.reactive.result.method.annotation.ResponseEntityExceptionHandler";
+
+	/**
+	 * This cannot be a condition. We have to precede Spring Boot's error handler for
+	 * WebFlux, which is registered before its advice.
+	 */
+	private static boolean hasBean(ConfigurableListableBeanFactory beanFactory, Class<?> type) {
+		return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beanFactory, type, true, false).length > 0;
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(ResponseEntityExceptionHandler.class)
+	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+	static class Mvc implements AopInfrastructureBean {
+
+		@Bean
+		@ConditionalOnMissingBean
+		LockExceptionResolver distributedLockExceptionResolver(ConfigurableListableBeanFactory beanFactory,
+				ObjectProvider<HandlerExceptionResolver> resolvers) {
+			return new LockExceptionResolver(hasBean(beanFactory, ResponseEntityExceptionHandler.class)
+					? resolvers::orderedStream : Stream::empty);
+		}
+
+	}
+
+	/** An error handler of the application answers every exception, in any order. */
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(value = { Mono.class, WebExceptionHandler.class }, name = REACTIVE_ADVICE)
+	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+	@ConditionalOnMissingBean(type = "org.springframework.boot.webflux.error.ErrorWebExceptionHandler")
+	static class WebFlux implements AopInfrastructureBean {
+
+		@Bean
+		@ConditionalOnMissingBean
+		ReactiveLockExceptionHandler distributedLockReactiveExceptionHandler(
+				ConfigurableListableBeanFactory beanFactory, ObjectProvider<ServerCodecConfigurer> codecs) {
+			Class<?> advice = ClassUtils.resolveClassName(REACTIVE_ADVICE, beanFactory.getBeanClassLoader());
+			ServerCodecConfigurer server = hasBean(beanFactory, advice) ? codecs.getIfAvailable() : null;
+			return new ReactiveLockExceptionHandler((server != null) ? server.getWriters() : List.of());
+		}
+
+	}
+
+}

@@ -1,0 +1,64 @@
+package org.lockspring.web;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockRetryPredicate;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.WorkAlreadyDoneException;
+import org.springframework.http.HttpStatus;
+import org.springframework.http.ProblemDetail;
+
+/**
+ * The problem details of calls that a lock has refused. Their texts are constant, because
+ * the message of an exception names keys, tokens and hosts.
+ */
+final class LockProblems {
+
+	private static final Log logger = LogFactory.getLog(LockProblems.class);
+
+	private LockProblems() {
+	}
+
+	/** Return the problem of a failure; {@code null} if it remains an internal error. */
+	static @Nullable ProblemDetail of(Throwable failure) {
+		RuntimeException refusal = LockRetryPredicate.findRefusal(failure);
+		if (refusal == null) {
+			return null;
+		}
+		if (refusal instanceof LockNotAcquiredException) {
+			return problem(HttpStatus.CONFLICT, "Resource busy", "Another operation is using the resource.");
+		}
+		if (refusal instanceof WorkAlreadyDoneException) {
+			return problem(HttpStatus.CONFLICT, "Already done", "The operation has already run, or is not due.");
+		}
+		if (refusal instanceof LockUnavailableException) {
+			return problem(HttpStatus.SERVICE_UNAVAILABLE, "Lock unavailable",
+					"The resource cannot be locked at the moment.");
+		}
+		// Not 409, which tells the sender of a fencing token that it has lost its own
+		// lock
+		return problem(HttpStatus.SERVICE_UNAVAILABLE, "Lock lost",
+				"The server lost its lock on the resource before it could commit.");
+	}
+
+	private static ProblemDetail problem(HttpStatus status, String title, String detail) {
+		ProblemDetail problem = ProblemDetail.forStatusAndDetail(status, detail);
+		problem.setTitle(title);
+		return problem;
+	}
+
+	/** Log a failure, which the server no longer sees once it is answered. */
+	static void log(String method, String path, ProblemDetail problem, Throwable failure) {
+		String message = "%s %s is answered with status %d: %s".formatted(method, path, problem.getStatus(),
+				problem.getTitle());
+		if (HttpStatus.valueOf(problem.getStatus()).is5xxServerError()) {
+			logger.error(message, failure);
+		}
+		else {
+			logger.debug(message, failure);
+		}
+	}
+
+}
