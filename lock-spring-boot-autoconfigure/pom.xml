@@ -12,11 +12,12 @@
 	<description>API, backends, fencing guard and auto-configuration; every driver is optional</description>
 
 	<dependencies>
+		<!-- All are optional, even Spring Boot: Gradle would raise the application's versions to ours -->
 		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-autoconfigure</artifactId>
+			<optional>true</optional>
 		</dependency>
-
 		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-actuator-autoconfigure</artifactId>

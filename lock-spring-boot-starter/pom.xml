@@ -1,5 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+	<!-- Makes Gradle read src/main/gradle/module.json instead of this file -->
+	<!-- do_not_remove: published-with-gradle-metadata -->
 	<modelVersion>4.0.0</modelVersion>
 	<parent>
 		<groupId>org.lockspring</groupId>
@@ -11,6 +13,12 @@
 	<name>Lock for Spring Boot: starter</name>
 	<description>What an application depends on: the code and the AspectJ weaver. The client of the store is the application's</description>
 
+	<properties>
+		<!-- The versions of the oldest supported Spring Boot, so that no build tool raises an application's -->
+		<oldest.spring-boot>4.0.0</oldest.spring-boot>
+		<oldest.aspectj>1.9.25</oldest.aspectj>
+	</properties>
+
 	<dependencies>
 		<dependency>
 			<groupId>org.lockspring</groupId>
@@ -18,7 +26,14 @@
 		</dependency>
 		<dependency>
 			<groupId>org.springframework.boot</groupId>
-			<artifactId>spring-boot-starter-aspectj</artifactId>
+			<artifactId>spring-boot-starter</artifactId>
+			<version>${oldest.spring-boot}</version>
+		</dependency>
+		<dependency>
+			<!-- Not spring-boot-starter-aspectj: Spring Boot 3 does not manage it, and would be mixed with 4 -->
+			<groupId>org.aspectj</groupId>
+			<artifactId>aspectjweaver</artifactId>
+			<version>${oldest.aspectj}</version>
 		</dependency>
 	</dependencies>
 
@@ -33,6 +48,52 @@
 				<targetPath>META-INF</targetPath>
 			</resource>
 		</resources>
+		<!-- Gradle's module metadata can say what a pom cannot: that any version of the application wins -->
+		<plugins>
+			<plugin>
+				<groupId>org.apache.maven.plugins</groupId>
+				<artifactId>maven-resources-plugin</artifactId>
+				<executions>
+					<execution>
+						<id>gradle-metadata</id>
+						<phase>prepare-package</phase>
+						<goals>
+							<goal>copy-resources</goal>
+						</goals>
+						<configuration>
+							<outputDirectory>${project.build.directory}</outputDirectory>
+							<overwrite>true</overwrite>
+							<resources>
+								<resource>
+									<directory>src/main/gradle</directory>
+									<filtering>true</filtering>
+								</resource>
+							</resources>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
+			<plugin>
+				<groupId>org.codehaus.mojo</groupId>
+				<artifactId>build-helper-maven-plugin</artifactId>
+				<executions>
+					<execution>
+						<id>gradle-metadata</id>
+						<goals>
+							<goal>attach-artifact</goal>
+						</goals>
+						<configuration>
+							<artifacts>
+								<artifact>
+									<file>${project.build.directory}/module.json</file>
+									<type>module</type>
+								</artifact>
+							</artifacts>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
+		</plugins>
 	</build>
 
 	<profiles>
@@ -40,6 +101,24 @@
 			<id>release</id>
 			<build>
 				<plugins>
+					<plugin>
+						<!-- Restores the comment for Gradle. The flatten plugin's keepCommentsInPom loses the XML namespace -->
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-antrun-plugin</artifactId>
+						<executions>
+							<execution>
+								<phase>prepare-package</phase>
+								<goals>
+									<goal>run</goal>
+								</goals>
+								<configuration>
+									<target>
+										<replace file="${project.build.directory}/.flattened-pom.xml" encoding="UTF-8" failOnNoReplacements="true" token="&lt;modelVersion>" value="&lt;!-- do_not_remove: published-with-gradle-metadata -->&lt;modelVersion>"/>
+									</target>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
 					<plugin>
 						<!-- Repositories require Javadoc, and there is none without a class -->
 						<groupId>org.apache.maven.plugins</groupId>

@@ -1,7 +1,9 @@
 package org.lockspring;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 
 import org.junit.jupiter.api.Test;
@@ -10,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 class StarterTests {
 
+	private static final Path STARTER = Path.of("..", "lock-spring-boot-starter");
+
 	/**
 	 * Spring Boot adapts an application to the libraries that it finds. A Redis client
 	 * without a server makes its health DOWN, moves its caches to Redis and has Spring
@@ -17,11 +21,24 @@ class StarterTests {
 	 */
 	@Test
 	void starterBringsNoClientOfAStore() throws Exception {
-		String pom = Files.readString(Path.of("..", "lock-spring-boot-starter", "pom.xml"));
-		String dependencies = pom.substring(pom.indexOf("<dependencies>"), pom.indexOf("</dependencies>"));
-		assertThat(Pattern.compile("<artifactId>(.*?)</artifactId>").matcher(dependencies).results())
-			.map((result) -> result.group(1))
-			.containsExactlyInAnyOrder("lock-spring-boot-autoconfigure", "spring-boot-starter-aspectj");
+		assertThat(dependencies()).containsExactlyInAnyOrder("lock-spring-boot-autoconfigure", "spring-boot-starter",
+				"aspectjweaver");
+	}
+
+	@Test
+	void gradleGetsTheSameDependenciesAsMaven() throws Exception {
+		String metadata = Files.readString(STARTER.resolve("src/main/gradle/module.json"));
+		assertThat(find("\"module\": \"([\\w-]+)\"", metadata)).isEqualTo(dependencies());
+	}
+
+	private static List<String> dependencies() throws IOException {
+		String pom = Files.readString(STARTER.resolve("pom.xml"));
+		return find("<artifactId>(.*?)</artifactId>",
+				pom.substring(pom.indexOf("<dependencies>"), pom.indexOf("</dependencies>")));
+	}
+
+	private static List<String> find(String regex, String text) {
+		return Pattern.compile(regex).matcher(text).results().map((result) -> result.group(1)).toList();
 	}
 
 }
