@@ -4,8 +4,6 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
 
-import org.aspectj.lang.Aspects;
-import org.aspectj.lang.NoAspectBoundException;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
@@ -43,10 +41,32 @@ public class DistributedLockAspect {
 	private static final String LOCKED = "@(org.lockspring.annotation.DistributedLock "
 			+ "|| org.lockspring.annotation.DistributedLock.List || org.lockspring.annotation.DistributedLocks)";
 
+	private static final DistributedLockAspect INSTANCE = new DistributedLockAspect();
+
+	private static final String ENABLE_WEAVING = "Start the JVM with -javaagent:aspectjweaver.jar, and list the aspect "
+			+ DistributedLockAspect.class.getName() + " in META-INF/aop.xml, or weave at compile time";
+
 	private volatile @Nullable LockInterceptor interceptor;
 
-	/** Create an aspect. The weaver does so. */
+	/** Create an aspect. Woven code uses only the one from {@link #aspectOf()}. */
 	public DistributedLockAspect() {
+	}
+
+	/**
+	 * Return the instance that woven code calls. The weaver would generate this method,
+	 * but only if {@code aop.xml} included this class among those to weave.
+	 * @return the aspect
+	 */
+	public static DistributedLockAspect aspectOf() {
+		return INSTANCE;
+	}
+
+	/**
+	 * Return whether the aspect exists, as AspectJ requires of a singleton aspect.
+	 * @return {@code true}
+	 */
+	public static boolean hasAspect() {
+		return true;
 	}
 
 	@Pointcut("execution(" + LOCKED + " * *(..)) || execution(@(" + LOCKED + " *) * *(..))")
@@ -84,30 +104,32 @@ public class DistributedLockAspect {
 		});
 	}
 
-	/**
-	 * Let the aspect acquire its locks with the beans of an application context.
-	 * @throws InvalidLockDefinitionException if no weaver knows the aspect
-	 */
+	/** Let the aspect acquire its locks with the beans of an application context. */
 	static void connect(LockInterceptor interceptor) {
-		try {
-			Aspects.aspectOf(DistributedLockAspect.class).interceptor = interceptor;
-		}
-		catch (NoAspectBoundException ex) {
-			throw new InvalidLockDefinitionException("lock.annotation.mode",
-					"it is aspectj, but no weaver knows " + DistributedLockAspect.class.getName(),
-					"List the aspect in META-INF/aop.xml and start with the weaver's agent, or weave when compiling",
-					ex);
-		}
+		INSTANCE.interceptor = interceptor;
 	}
 
 	/** Disconnect a context, unless another one has connected itself in the meantime. */
 	static void disconnect(LockInterceptor interceptor) {
-		DistributedLockAspect aspect = Aspects.aspectOf(DistributedLockAspect.class);
-		aspect.interceptor = (aspect.interceptor != interceptor) ? aspect.interceptor : null;
+		INSTANCE.interceptor = (INSTANCE.interceptor != interceptor) ? INSTANCE.interceptor : null;
 	}
 
-	/** Refuse a method that AspectJ did not weave. */
-	static void requireWoven(LockedMethod method) {
+	/**
+	 * Refuse the methods of beans that AspectJ did not weave. Without any, objects that
+	 * Spring does not manage could run unlocked, so this class must show that a weaver
+	 * runs.
+	 */
+	static void requireWoven(List<LockedMethod> methods) {
+		methods.forEach(DistributedLockAspect::requireWoven);
+		if (methods.stream().noneMatch((method) -> isWoven(method.method())) && !isAspectWoven()) {
+			throw new InvalidLockDefinitionException("lock.annotation.mode",
+					"it is aspectj, but no bean has a locked method that shows that AspectJ weaves",
+					ENABLE_WEAVING + ". If you did, add <include within=\"" + DistributedLockAspect.class.getName()
+							+ "\"/> to aop.xml, so that the library can verify it");
+		}
+	}
+
+	private static void requireWoven(LockedMethod method) {
 		Class<?> owner = method.method().getDeclaringClass();
 		if (owner.isInterface() && method.type().isInterface()) {
 			return; // the bean is created later, and its class is not known
@@ -116,13 +138,31 @@ public class DistributedLockAspect {
 			throw method.refuse("the method suspends, and lock.annotation.mode is aspectj: the lock would end at the "
 					+ "first suspension", "Use lock.annotation.mode=proxy");
 		}
-		// AspectJ moves the code of a woven method to name_aroundBodyN
-		String prefix = method.method().getName() + "_aroundBody";
-		if (Arrays.stream(owner.getDeclaredMethods()).noneMatch((moved) -> moved.getName().startsWith(prefix))) {
+		if (!isWoven(method.method())) {
 			throw method.refuse("lock.annotation.mode is aspectj, but AspectJ did not weave " + owner.getName(),
-					"Include the class in aop.xml and start with the weaver's agent, or weave when compiling. If "
-							+ "you did, put the annotation on the method itself");
+					ENABLE_WEAVING + ". If you did, make sure that aop.xml includes the class, and put the annotation "
+							+ "on the method itself");
 		}
+	}
+
+	private static boolean isWoven(Method method) {
+		// AspectJ moves the code of a woven method to name_aroundBodyN
+		String prefix = method.getName() + "_aroundBody";
+		return Arrays.stream(method.getDeclaringClass().getDeclaredMethods())
+			.anyMatch((moved) -> moved.getName().startsWith(prefix));
+	}
+
+	private static boolean isAspectWoven() {
+		return false;
+	}
+
+	/**
+	 * Replace the result of {@code isAspectWoven()}. Only woven code calls this advice.
+	 * @return {@code true}
+	 */
+	@Around("execution(boolean org.lockspring.annotation.DistributedLockAspect.isAspectWoven())")
+	public boolean confirmWeaving() {
+		return true;
 	}
 
 }

@@ -242,7 +242,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			this.beans.get().forEach(this::checkBean);
 		}
 		else {
-			methods().forEach(DistributedLockAspect::requireWoven);
+			DistributedLockAspect.requireWoven(methods().toList());
 		}
 		checkPermits(methods());
 		LockScheduleCheck.check(this.beanFactory, methods());

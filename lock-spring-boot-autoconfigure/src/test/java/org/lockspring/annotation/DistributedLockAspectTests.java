@@ -27,15 +27,27 @@ class DistributedLockAspectTests {
 
 	@ParameterizedTest
 	@ValueSource(classes = { WhatProxiesCannotDo.class, ConfigurationIsForgotten.class, DeclarationsAreChecked.class,
-			WhatIsNotWovenIsRefused.class, ObjectsThatSpringDoesNotManage.class, RetriesShareTheLease.class })
-	void woven(Class<? extends Callable<?>> scenario) throws Exception {
-		assertThat(new WeavingLoader(this.directory).run(scenario)).isEqualTo("done");
+			WhatIsNotWovenIsRefused.class, RetriesShareTheLease.class, UnverifiedWeavingIsRefused.class })
+	void onlyTheApplicationIsIncluded(Class<? extends Callable<?>> scenario) throws Exception {
+		assertThat(new WeavingLoader(this.directory, WeavingLoader.APPLICATION).run(scenario)).isEqualTo("done");
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { WhatProxiesCannotDo.class, ObjectsThatSpringDoesNotManage.class })
+	void aspectIsIncludedToo(Class<? extends Callable<?>> scenario) throws Exception {
+		assertThat(new WeavingLoader(this.directory, WeavingLoader.APPLICATION + WeavingLoader.ASPECT).run(scenario))
+			.isEqualTo("done");
 	}
 
 	@Test
 	void missingWeaverStopsTheApplication() {
-		aspectj(WovenClasses.Service.class)
-			.run((context) -> assertThat(Locks.refusal(context).getSubject()).isEqualTo("lock.annotation.mode"));
+		aspectj(WovenClasses.Service.class).run((context) -> assertThat(Locks.refusal(context))
+			.hasMessageContainingAll("did not weave", "-javaagent", DistributedLockAspect.class.getName()));
+	}
+
+	@Test
+	void missingWeaverStopsAnApplicationWithoutLockedBeans() {
+		aspectj().run((context) -> assertThat(Locks.refusal(context).getSubject()).isEqualTo("lock.annotation.mode"));
 	}
 
 	private static ApplicationContextRunner aspectj(Class<?>... beans) {
@@ -142,6 +154,16 @@ class DistributedLockAspectTests {
 					.isThrownBy(() -> new WovenClasses.Mistaken().run("x"));
 				assertThat(context.getBean(RecordingBackend.class).acquired()).containsExactly("final");
 			});
+			return "done";
+		}
+
+	}
+
+	static class UnverifiedWeavingIsRefused implements Callable<String> {
+
+		@Override
+		public String call() {
+			aspectj().run((context) -> assertThat(Locks.refusal(context)).hasMessageContaining(WeavingLoader.ASPECT));
 			return "done";
 		}
 

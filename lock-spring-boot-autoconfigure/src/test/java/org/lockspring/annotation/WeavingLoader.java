@@ -21,23 +21,24 @@ class WeavingLoader extends OverridingClassLoader {
 
 	private static final String AOP_XML = """
 			<aspectj>
-				<weaver options="-warn:none">
-					<include within="org.lockspring.annotation.WovenClasses..*"/>
-					<include within="org.lockspring.annotation.DistributedLockAspect"/>
-				</weaver>
+				<weaver options="-warn:none">%s</weaver>
 				<aspects>
 					<aspect name="org.lockspring.annotation.DistributedLockAspect"/>
 				</aspects>
 			</aspectj>
 			""";
 
+	static final String APPLICATION = "<include within=\"org.lockspring.annotation.WovenClasses..*\"/>";
+
+	static final String ASPECT = "<include within=\"org.lockspring.annotation.DistributedLockAspect\"/>";
+
 	private final ClassPreProcessorAgentAdapter weaver = new ClassPreProcessorAgentAdapter();
 
 	private final URL aopXml;
 
-	WeavingLoader(Path directory) throws IOException {
+	WeavingLoader(Path directory, String includes) throws IOException {
 		super(WeavingLoader.class.getClassLoader());
-		Path file = Files.writeString(directory.resolve("aop.xml"), AOP_XML);
+		Path file = Files.writeString(directory.resolve("aop.xml"), AOP_XML.replace("%s", includes));
 		this.aopXml = file.toUri().toURL();
 	}
 
