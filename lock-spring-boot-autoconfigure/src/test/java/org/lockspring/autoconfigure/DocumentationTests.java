@@ -72,8 +72,9 @@ class DocumentationTests {
 
 	/**
 	 * Every example is a complete file, except on the pages about fencing: other tests
-	 * contain those, and run them. Together with {@code example.Application}, they are
-	 * one application, which the examples that are tests start.
+	 * contain those, and run them. {@code .ci/quick-start} runs the README's. The others
+	 * and {@code example.Application} are one application, which the examples that are
+	 * tests start.
 	 */
 	@Test
 	void javaExamplesCompileAndTheirTestsPass() throws Exception {
@@ -240,7 +241,8 @@ class DocumentationTests {
 		Pattern block = Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$");
 		List<String> blocks = new ArrayList<>();
 		for (Path page : pages()) {
-			if (!language.equals("java") || !page.getFileName().toString().startsWith("fencing")) {
+			boolean runElsewhere = page.endsWith("../README.md") || page.getFileName().toString().startsWith("fencing");
+			if (!language.equals("java") || !runElsewhere) {
 				block.matcher(Files.readString(page)).results().forEach((match) -> blocks.add(match.group(1)));
 			}
 		}
