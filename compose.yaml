@@ -2,6 +2,8 @@
 services:
   redis:
     image: redis:7
+    # CORRECTNESS assumes that the fence counters survive a crash
+    command: ["redis-server", "--appendonly", "yes", "--appendfsync", "always"]
     ports:
       - "127.0.0.1:6379:6379"
     healthcheck:

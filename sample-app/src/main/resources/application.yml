@@ -29,6 +29,8 @@ ledger:
   pause-ttl: 2s
   # Where a Redis is joined or started, unless spring.data.redis.host, port or url is set.
   embedded-redis-port: 6399
+  # Where a Redis that is started here keeps its append-only file.
+  embedded-redis-directory: data/redis-${ledger.embedded-redis-port}
 
 # Anybody may see and release the locks of this sample. Protect these endpoints in an application.
 management:

@@ -7,6 +7,8 @@ import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,8 +20,7 @@ import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDeta
 
 /**
  * A real {@code redis-server} on a port of this machine: joined if one answers there,
- * started otherwise. Keeps nothing on disk: fencing tokens rise all the same, since they
- * follow the server's clock.
+ * started otherwise.
  */
 public final class EmbeddedRedis implements DataRedisConnectionDetails, AutoCloseable {
 
@@ -35,11 +36,22 @@ public final class EmbeddedRedis implements DataRedisConnectionDetails, AutoClos
 	private final String description;
 
 	/**
-	 * Join or start a server.
+	 * Join a server, or start one that keeps nothing on disk.
 	 * @param port the port
 	 * @throws IOException if none answers and none can be started
 	 */
 	public EmbeddedRedis(int port) throws IOException {
+		this(port, null);
+	}
+
+	/**
+	 * Join or start a server.
+	 * @param port the port
+	 * @param directory where a started server syncs every write to disk before it
+	 * responds, as CORRECTNESS assumes; {@code null} to keep nothing
+	 * @throws IOException if none answers and none can be started
+	 */
+	public EmbeddedRedis(int port, @Nullable Path directory) throws IOException {
 		this.port = port;
 		if (answers()) {
 			this.process = null;
@@ -47,7 +59,7 @@ public final class EmbeddedRedis implements DataRedisConnectionDetails, AutoClos
 		}
 		else {
 			File executable = executable();
-			this.process = start(executable);
+			this.process = start(executable, directory);
 			this.description = "started " + executable + " on port " + port;
 		}
 	}
@@ -65,19 +77,25 @@ public final class EmbeddedRedis implements DataRedisConnectionDetails, AutoClos
 		return ExecutableProvider.newJarResourceProvider().get();
 	}
 
-	private Process start(File executable) throws IOException {
+	private Process start(File executable, @Nullable Path directory) throws IOException {
 		List<String> command = new ArrayList<>();
 		if (File.separatorChar == '/') {
 			command.addAll(List.of("sh", "-c", UNTIL_THE_PIPE_CLOSES));
 		}
-		command.addAll(List.of(executable.getPath(), "--port", String.valueOf(this.port), "--bind", HOST));
-		command.addAll(List.of("--save", "", "--appendonly", "no"));
-		Process started = new ProcessBuilder(command).redirectErrorStream(true)
+		command.addAll(List.of(executable.getAbsolutePath(), "--port", String.valueOf(this.port), "--bind", HOST));
+		command.addAll(List.of("--save", "", "--appendonly", (directory != null) ? "yes" : "no"));
+		command.addAll(List.of("--appendfsync", "always"));
+		Process started = new ProcessBuilder(command)
+			.directory((directory != null) ? Files.createDirectories(directory).toFile() : null)
+			.redirectErrorStream(true)
 			.redirectOutput(Redirect.DISCARD)
 			.start();
 		while (!answers()) {
 			if (!started.isAlive()) {
-				throw new IOException("%s does not start: is port %d in use?".formatted(executable, this.port));
+				throw new IOException(
+						"%s does not start: is port %d in use?".formatted(executable, this.port) + ((directory != null)
+								? " If not, it may be unable to read its data: delete " + directory.toAbsolutePath()
+								: ""));
 			}
 		}
 		return started;

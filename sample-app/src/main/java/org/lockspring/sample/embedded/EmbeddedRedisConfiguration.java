@@ -1,6 +1,7 @@
 package org.lockspring.sample.embedded;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Set;
 
@@ -30,8 +31,9 @@ class EmbeddedRedisConfiguration {
 
 	@Bean
 	EmbeddedRedis embeddedRedis(@Value("${ledger.embedded-redis-port}") int port,
+			@Value("${ledger.embedded-redis-directory}") String directory,
 			@Value("${spring.datasource.url}") String database) throws IOException {
-		EmbeddedRedis redis = new EmbeddedRedis(port);
+		EmbeddedRedis redis = new EmbeddedRedis(port, Path.of(directory));
 		logger.info("No address of a Redis is set: %s; the ledger is in %s".formatted(redis, database));
 		return redis;
 	}

@@ -3,8 +3,13 @@ package org.lockspring.sample.embedded;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
 
+import io.lettuce.core.RedisClient;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -17,7 +22,8 @@ class EmbeddedRedisTests {
 
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withUserConfiguration(EmbeddedRedisConfiguration.class)
-		.withPropertyValues("ledger.embedded-redis-port=" + this.port, "spring.datasource.url=jdbc:h2:mem:ledger");
+		.withPropertyValues("ledger.embedded-redis-port=" + this.port, "spring.datasource.url=jdbc:h2:mem:ledger",
+				"ledger.embedded-redis-directory=target/redis/" + UUID.randomUUID());
 
 	@Test
 	void startsIfNoAddressIsSet() {
@@ -46,6 +52,29 @@ class EmbeddedRedisTests {
 			assertThat(isFree()).isFalse();
 		}
 		assertThat(isFree()).isTrue();
+	}
+
+	@Test
+	void keepsItsDataOnlyIfItHasADirectory(@TempDir Path parent) throws IOException {
+		Path directory = parent.resolve("with a space");
+		assertThat(incrementOnNewServer(directory)).isEqualTo(1);
+		assertThat(incrementOnNewServer(directory)).isEqualTo(2);
+		assertThat(incrementOnNewServer(null)).isEqualTo(1);
+		assertThat(incrementOnNewServer(null)).isEqualTo(1);
+	}
+
+	private long incrementOnNewServer(Path directory) throws IOException {
+		try (EmbeddedRedis redis = new EmbeddedRedis(this.port, directory);
+				RedisClient client = RedisClient.create("redis://127.0.0.1:" + redis.getStandalone().getPort())) {
+			return client.connect().sync().incr("counter");
+		}
+	}
+
+	@Test
+	void namesTheDirectoryThatItCannotRead(@TempDir Path directory) throws IOException {
+		Files.writeString(directory.resolve("appendonly.aof"), "damaged\n");
+		assertThatIOException().isThrownBy(() -> new EmbeddedRedis(this.port, directory).close())
+			.withMessageContaining("delete " + directory);
 	}
 
 	@Test
