@@ -31,8 +31,14 @@ ledger:
   embedded-redis-port: 6399
   # Where a Redis that is started here keeps its append-only file.
   embedded-redis-directory: data/redis-${ledger.embedded-redis-port}
+  # Requests for other host names are refused.
+  hosts: localhost,127.0.0.1,[::1]
 
-# Anybody may see and release the locks of this sample. Protect these endpoints in an application.
+server:
+  # The sample has no authentication, and its page starts processes.
+  address: 127.0.0.1
+
+# Any local user may see and release the locks of this sample. Protect these endpoints in an application.
 management:
   endpoint:
     health:
