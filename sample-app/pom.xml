@@ -122,6 +122,7 @@
 				<!-- The laboratory shows the code that it runs -->
 				<directory>src/main/java</directory>
 				<includes>
+					<include>org/lockspring/sample/lab/Accounts.java</include>
 					<include>org/lockspring/sample/lab/Tasks.java</include>
 				</includes>
 			</resource>

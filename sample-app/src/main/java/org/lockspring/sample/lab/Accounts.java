@@ -1,51 +1,28 @@
 package org.lockspring.sample.lab;
 
-import org.lockspring.CurrentLock;
-import org.lockspring.fencing.FencingToken;
-
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The accounts of the ledger, as an instance reads and writes them.
+ * The accounts of the ledger, as an instance reads and writes them. The page shows these
+ * methods.
  */
 class Accounts {
 
 	private final JdbcClient jdbc;
 
-	private final Reporter reporter;
-
-	Accounts(JdbcClient jdbc, Reporter reporter) {
+	Accounts(JdbcClient jdbc) {
 		this.jdbc = jdbc;
-		this.reporter = reporter;
 	}
 
 	long balance(String id) {
-		long balance = this.jdbc.sql("select balance from account where id = :id")
-			.param("id", id)
-			.query(Long.class)
-			.single();
-		this.reporter.report("read", "Reads a balance of " + balance);
-		return balance;
+		return this.jdbc.sql("select balance from account where id = ?").param(id).query(Long.class).single();
 	}
 
+	// Under a CORRECTNESS lock, the transaction is fenced
 	@Transactional
 	public void store(String id, long balance) {
-		this.jdbc.sql("update account set balance = :balance where id = :id")
-			.param("id", id)
-			.param("balance", balance)
-			.update();
-		FencingToken token = CurrentLock.lease().fencingToken();
-		TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-
-			@Override
-			public void afterCommit() {
-				Accounts.this.reporter.reportWrite("write-accepted", "Stores a balance of " + balance, token);
-			}
-
-		});
+		this.jdbc.sql("update account set balance = ? where id = ?").params(balance, id).update();
 	}
 
 }

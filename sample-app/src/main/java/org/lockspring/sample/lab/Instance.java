@@ -55,7 +55,7 @@ class Instance {
 		reader.setDaemon(true);
 		reader.start();
 		Reporter reporter = new Reporter(args[0]);
-		Tasks tasks = new SpringApplicationBuilder(Instance.class, Accounts.class, Tasks.class)
+		Tasks tasks = new SpringApplicationBuilder(Instance.class, ReportingAccounts.class, Tasks.class)
 			.web(WebApplicationType.NONE)
 			.initializers((context) -> {
 				context.getBeanFactory().registerSingleton("pause", pause);

@@ -28,6 +28,8 @@ final class Run {
 
 	private volatile boolean over;
 
+	private String code = "";
+
 	long id() {
 		return this.begin;
 	}
@@ -47,6 +49,7 @@ final class Run {
 	 * Run an experiment to its end, which is a verdict in any case.
 	 */
 	void perform(Experiment experiment) {
+		this.code = experiment.code();
 		Verdict verdict;
 		try {
 			verdict = experiment.scenario().run(this);
@@ -57,6 +60,16 @@ final class Run {
 		this.over = true;
 		publish(verdict.toEvent());
 		this.events.tryEmitComplete();
+	}
+
+	/**
+	 * Check that the page shows a task that is about to run.
+	 */
+	void requireShown(String task) {
+		if (!ShownCode.declares(this.code, task)) {
+			throw new IllegalStateException(
+					"The experiment does not show '%s', which it runs. Add the task in Experiments".formatted(task));
+		}
 	}
 
 	/**

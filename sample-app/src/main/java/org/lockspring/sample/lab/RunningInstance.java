@@ -61,6 +61,7 @@ final class RunningInstance implements AutoCloseable {
 	 * Let several callers repeat a task until the instance {@linkplain #goOn() goes on}.
 	 */
 	void begin(int callers, String task, String argument) {
+		this.run.requireShown(task);
 		this.jvm.send("%d %s %s".formatted(callers, task, argument));
 	}
 
