@@ -31,7 +31,7 @@ export function layOut(allLanes, events, now, width) {
 		width, height, left, start, end, lanes, measured, x,
 		nameOffset: wide ? 4 : -30,
 		y: (lane) => (lanes.findIndex((other) => other.id === lane) + 1) * laneHeight - 18,
-		chartY: (value) => height - value / highest * (CHART - 30),
+		chartY: (value) => height - share(value, highest) * (CHART - 30),
 		signs: new Map(lanes.flatMap((lane) =>
 			placeSigns(events.filter((event) => event.lane === lane.id && event.kind in SIGNS), x, width - PADDING))),
 		spans: readSpans(events),
@@ -47,15 +47,20 @@ function scaleTime(times, left, right) {
 	const stops = [...new Set(times)];
 	const places = [0];
 	stops.slice(1).forEach((time, index) => places.push(places[index] + (time - stops[index]) ** 0.4));
-	const scale = (right - left) / places.at(-1);
 	return (at) => {
 		const next = stops.findIndex((stop) => stop >= at);
 		if (next <= 0) {
 			return (next === 0) ? left : right;
 		}
-		const share = (at - stops[next - 1]) / (stops[next] - stops[next - 1]);
-		return left + scale * (places[next - 1] + share * (places[next] - places[next - 1]));
+		const between = share(at - stops[next - 1], stops[next] - stops[next - 1]);
+		const place = places[next - 1] + between * (places[next] - places[next - 1]);
+		return left + (right - left) * share(place, places.at(-1));
 	};
+}
+
+/** Returns where a value is on a scale, from 0 to 1. A scale has no extent while all of its values are 0. */
+function share(value, extent) {
+	return (extent > 0) ? value / extent : 0;
 }
 
 /** Returns the place of each sign in a lane: at its time if possible, and beside the others. */

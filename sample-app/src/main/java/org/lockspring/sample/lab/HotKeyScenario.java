@@ -40,12 +40,23 @@ class HotKeyScenario {
 			off.await("progress");
 			long with = measure(run, on, "hand-over on");
 			long without = measure(run, off, "hand-over off");
-			return new Verdict(Outcome.SAFE,
-					"With hand-over, %.1f times as many callers got the lock. Most needed no request to the store."
-						.formatted((double) with / without),
-					List.of(new Fact("Callers per second, hand-over on", String.valueOf(with)),
-							new Fact("Callers per second, hand-over off", String.valueOf(without))));
+			return compare(with, without);
 		}
+	}
+
+	static Verdict compare(long with, long without) {
+		List<Fact> facts = List.of(new Fact("Callers per second, hand-over on", String.valueOf(with)),
+				new Fact("Callers per second, hand-over off", String.valueOf(without)));
+		if (with == 0 || without == 0) {
+			return new Verdict(Outcome.FAILED,
+					"An instance had no throughput, so there is nothing to compare. Run it again when this machine "
+							+ "and the store are less busy.",
+					facts);
+		}
+		return new Verdict(Outcome.SAFE,
+				"With hand-over, %.1f times as many callers got the lock. Most needed no request to the store."
+					.formatted((double) with / without),
+				facts);
 	}
 
 	private static long measure(Run run, RunningInstance instance, String series) {

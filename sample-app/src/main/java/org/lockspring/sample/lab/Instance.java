@@ -124,19 +124,28 @@ class Instance {
 	/**
 	 * Let several callers repeat a task until the pause ends.
 	 */
-	private static void compete(int callers, Runnable task, CountDownLatch pause, LongConsumer callsPerSecond)
+	static void compete(int callers, Runnable task, CountDownLatch pause, LongConsumer callsPerSecond)
 			throws InterruptedException {
 		LongAdder calls = new LongAdder();
 		for (int i = 0; i < callers; i++) {
 			new Thread(() -> {
 				while (pause.getCount() > 0) {
-					task.run();
-					calls.increment();
+					try {
+						task.run();
+						calls.increment();
+					}
+					catch (LockNotAcquiredException | LockUnavailableException ex) {
+						// A timeout on a busy machine must not remove the caller
+					}
 				}
 			}, "caller-" + i).start();
 		}
+		long from = System.nanoTime();
 		while (!pause.await(500, TimeUnit.MILLISECONDS)) {
-			callsPerSecond.accept(calls.sumThenReset() * 2);
+			// On a busy machine, the wait takes longer
+			long now = System.nanoTime();
+			callsPerSecond.accept(Math.round(calls.sumThenReset() * 1e9 / (now - from)));
+			from = now;
 		}
 	}
 

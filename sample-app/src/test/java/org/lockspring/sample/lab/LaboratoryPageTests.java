@@ -125,9 +125,38 @@ class LaboratoryPageTests {
 			.toList();
 		assertThat(browser.texts(article + ".events td:nth-child(3)")).containsExactlyInAnyOrderElementsOf(texts);
 		assertThat(browser.texts(article + ".timeline .event")).hasSameSizeAs(texts);
+		assertThat(findNonNumbers(events.get(0).get("lanes").toString(), events.toString())).isEmpty();
+		assertThat(browser.texts(article + "code")).singleElement()
+			.asString()
+			.isEqualToIgnoringWhitespace(experiment.code());
 		// A transaction that holds a lock keeps the token in the row that it locks
 		String tokens = experiment.id().equals("transaction") ? "lock_entry" : "lock_fence";
 		checkWithDatabase(events, tokens, browser.texts(article + ".verdict dd"));
+	}
+
+	/**
+	 * Draw a run after each of its events, as a visitor sees it grow.
+	 * @return the elements with a coordinate or a text that is not a number
+	 */
+	private static List<String> findNonNumbers(String lanes, String events) {
+		return browser.run(
+				"""
+						const [lanes, all] = [...arguments].map((json) => JSON.parse(json));
+						return Promise.all([import('/timeline.js'), import('/history.js')]).then(([{ Timeline }, { isVisible }]) => {
+							const events = all.filter(isVisible).sort((one, other) => one.at - other.at);
+							const svg = document.body.appendChild(document.createElementNS('http://www.w3.org/2000/svg', 'svg'));
+							const timeline = new Timeline(svg, (event) => event.text, () => {});
+							const found = new Set();
+							for (let count = 0; count <= events.length; count++) {
+								timeline.show(lanes, events.slice(0, count), 0);
+								svg.outerHTML.match(/<[^<]*(NaN|Infinity|undefined)[^<]*/g)?.forEach((element) => found.add(element));
+							}
+							const drawn = svg.querySelectorAll('.event').length;
+							svg.remove();
+							return (drawn === events.length) ? [...found] : [`${drawn} of ${events.length} events were drawn`];
+						});
+						""",
+				lanes, events);
 	}
 
 	private List<JsonNode> events(String run) {
@@ -187,6 +216,19 @@ class LaboratoryPageTests {
 			browser.imitate(1200, theme);
 			browser.photograph("#pauses .experiments", PICTURES.resolve("laboratory-" + theme + ".webp"));
 		}
+	}
+
+	/** On a busy machine, no caller gets the lock during the first measurements. */
+	@Test
+	void chartWithoutThroughputOrDurationIsDrawn() {
+		assertThat(findNonNumbers("""
+				[{"id": "worker-1", "name": "One"}]""", """
+				[{"kind": "throughput", "at": 0, "lane": "worker-1", "text": "", "series": "on", "value": 0},
+				{"kind": "busy", "at": 0, "lane": "worker-1", "text": ""},
+				{"kind": "throughput", "at": 500, "lane": "worker-1", "text": "", "series": "on", "value": 0},
+				{"kind": "throughput", "at": 500, "lane": "worker-1", "text": "", "series": "off", "value": 0},
+				{"kind": "throughput", "at": 1000, "lane": "worker-1", "text": "", "series": "off", "value": 2}]"""))
+			.isEmpty();
 	}
 
 	@Test
