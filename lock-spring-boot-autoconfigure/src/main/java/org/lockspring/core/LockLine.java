@@ -33,8 +33,8 @@ import org.lockspring.core.LockLine.Effect.Renew;
  * <p>
  * This is a state machine without a thread, a clock, or a store. {@link #on} takes an
  * event and the time, and returns the effects that {@link LockLines} carries out. The
- * diagram in {@code docs/architecture.md} shows the {@linkplain State states}. All times are
- * nanoseconds of one monotonic clock that starts near zero.
+ * diagram in {@code docs/architecture.md} shows the {@linkplain State states}. All times
+ * are nanoseconds of one monotonic clock that starts near zero.
  */
 class LockLine {
 
