@@ -8,6 +8,9 @@ package org.lockspring;
  * transaction of the section, writes without a transaction or in one that no guard
  * watches, and calls to other systems. Another holder may have run at the same time.
  * Check the data before you repeat the call.
+ * <p>
+ * As a suppressed exception, it marks a busy lock or an outage that follows a commit of
+ * the critical section.
  *
  * @since 0.1.0
  */
@@ -20,6 +23,10 @@ public class LockOutcomeUnknownException extends LockException {
 	 */
 	public LockOutcomeUnknownException(String message, Throwable cause) {
 		super(message, cause);
+	}
+
+	LockOutcomeUnknownException(String message) {
+		super(message, null);
 	}
 
 }

@@ -22,16 +22,13 @@ import org.springframework.resilience.retry.MethodRetryPredicate;
  * {@code @Retryable(predicate = LockRetryPredicate.class)},
  * {@code RetryPolicy.builder().predicate(...)} or Reactor's {@code Retry.filter(...)}.
  * <p>
- * An exception speaks only for the step that has failed, so the predicate does not know
- * what the retried code has committed <em>before</em> that step:
+ * It does not match if the failure has left an annotated method or callback that has
+ * already committed under a {@link LockMode#CORRECTNESS} lock. It cannot know of:
  * <ul>
- * <li>A loss accounts for the earlier commits of each annotated method or callback around
- * it that holds a {@link LockMode#CORRECTNESS} lock. It accounts for no others, such as
- * those under a lease from {@code acquire} or a {@code LockRegistry}.</li>
- * <li>A busy lock or an outage accounts for none. If a method commits, and then finds an
- * inner lock busy or cannot claim its token in a second transaction, the predicate
- * matches, and a retry repeats the first commit.</li>
- * <li>No exception accounts for effects that no guard sees, such as an email.</li>
+ * <li>earlier commits outside such a method or callback: without a lock, under an
+ * {@link LockMode#EFFICIENCY} lock, or under a lease from {@code acquire} or a
+ * {@code LockRegistry}</li>
+ * <li>effects that no guard sees, such as an auto-commit statement or an email</li>
  * </ul>
  * Therefore, retry code that is a single transaction, or whose earlier steps are
  * idempotent.

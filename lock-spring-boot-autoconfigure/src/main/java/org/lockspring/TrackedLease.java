@@ -47,14 +47,24 @@ public interface TrackedLease extends LockLease {
 	 * must not say that nothing was committed if something was.
 	 * @param failure the exception of the code
 	 * @param commitsBefore the {@link #commits()} when the code began
-	 * @return the same exception, or a {@link LockOutcomeUnknownException} that it has
-	 * caused
+	 * @return a {@link LockOutcomeUnknownException} that the exception has caused, or the
+	 * same exception. If {@link LockRetryPredicate} would match it after a commit, it
+	 * suppresses a {@code LockOutcomeUnknownException}
 	 */
 	default RuntimeException outcome(RuntimeException failure, long commitsBefore) {
-		boolean lost = failure instanceof LockLostException || failure instanceof StaleFencingTokenException;
-		return (lost && commits() > commitsBefore) ? new LockOutcomeUnknownException(failure.getMessage()
-				+ ". An earlier transaction of the critical section has committed, or a fenced write has been accepted. "
-				+ "Check the data before you repeat the call, or do everything in one transaction", failure) : failure;
+		if (commits() <= commitsBefore) {
+			return failure;
+		}
+		String committed = "An earlier transaction of the critical section has committed, or a fenced write has been "
+				+ "accepted. Check the data before you repeat the call, or do everything in one transaction";
+		if (failure instanceof LockLostException || failure instanceof StaleFencingTokenException) {
+			return new LockOutcomeUnknownException(failure.getMessage() + ". " + committed, failure);
+		}
+		if (new LockRetryPredicate().test(failure)) {
+			// Callers catch a busy lock or an outage by its type, which must not change
+			failure.addSuppressed(new LockOutcomeUnknownException(committed));
+		}
+		return failure;
 	}
 
 	/**

@@ -156,16 +156,37 @@ class LockRetryPredicateTests {
 		assertThat(this.attempts).hasValue(1);
 	}
 
-	/** The limit that the Javadoc states. */
 	@Test
-	void aBusyInnerLockSaysNothingAboutAnEarlierCommit() {
+	void aBusyInnerLockIsNotRetriedAfterACommit() {
 		this.faults.makeBusy("inner");
 		Throwable failure = catchThrowable(() -> this.locks.execute(ACCOUNT, (lease) -> {
 			commit();
 			return this.locks.execute("inner", (inner) -> null);
 		}));
-		assertThat(this.predicate.test(failure)).isTrue();
+		assertThat(failure).isInstanceOf(LockNotAcquiredException.class);
+		assertThat(this.predicate.test(failure)).isFalse();
 		assertThat(committed()).containsExactly(1);
+	}
+
+	@Test
+	void aWrappedOutageIsNotRetriedAfterACommit() {
+		Throwable failure = catchThrowable(() -> this.locks.execute(ACCOUNT, (lease) -> {
+			commit();
+			this.faults.makeUnavailable();
+			return CompletableFuture.supplyAsync(() -> this.locks.execute("inner", (inner) -> null), Runnable::run)
+				.join();
+		}));
+		assertThat(failure).isInstanceOf(CompletionException.class).hasCauseInstanceOf(LockUnavailableException.class);
+		assertThat(this.predicate.test(failure)).isFalse();
+	}
+
+	@Test
+	void aBusyInnerLockIsRetriedBeforeAnyCommit() {
+		this.faults.makeBusy("inner");
+		Throwable failure = catchThrowable(
+				() -> this.locks.execute(ACCOUNT, (lease) -> this.locks.execute("inner", (inner) -> commit())));
+		assertThat(this.predicate.test(failure)).isTrue();
+		assertThat(committed()).isEmpty();
 	}
 
 	@Test
