@@ -33,7 +33,7 @@ public record Assignment(String run, String locking, Guard guard, Pace pace, Lis
 
 	/** The same, with a database that goes on after it has rolled back a transaction. */
 	public static final List<String> AFTER_DEADLOCKS = List.of("counter", "transfers", "register", "tickets",
-			"requests", "journal", "retries", "once");
+			"requests", "journal", "deadlocks", "once");
 
 	/** Without those that count on what only {@code CORRECTNESS} does. */
 	public static final List<String> FOR_ANY_MODE = List.of("counter", "transfers", "register", "tickets", "job");
