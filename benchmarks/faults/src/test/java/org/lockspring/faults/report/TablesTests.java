@@ -26,8 +26,8 @@ class TablesTests {
 	@Test
 	void whatWasNotPromisedIsMarkedAndExplained() {
 		assertThat(tables(result("redis/store-empty", Promise.MIN_HOLD))).contains("| store-empty | 3 / 4 * |",
-				"| redis/store-empty | one valid holder, min hold | the entry is forgotten; "
-						+ "tokens go on from the server's clock | min hold |");
+				"| redis/store-empty | one valid holder, min hold | the entry is lost; "
+						+ "tokens continue from the server's clock | min hold |");
 	}
 
 	@Test
