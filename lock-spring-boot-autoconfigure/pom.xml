@@ -471,6 +471,27 @@
 						</configuration>
 						<executions>
 							<execution>
+								<id>b08d0f7</id>
+								<goals>
+									<goal>cmp</goal>
+								</goals>
+								<configuration>
+									<oldVersion>
+										<file>
+											<path>${project.basedir}/../target/releases/b08d0f7.jar</path>
+										</file>
+									</oldVersion>
+									<parameter>
+										<excludes>
+											<!-- No API; the earlier releases have no such package -->
+											<exclude>org.lockspring.internal</exclude>
+											<!-- Records in interfaces are always public, but their outer class is package-private -->
+											<exclude>org.lockspring.core.LockLine$*</exclude>
+										</excludes>
+									</parameter>
+								</configuration>
+							</execution>
+							<execution>
 								<id>b94f3d8</id>
 								<goals>
 									<goal>cmp</goal>

@@ -33,7 +33,9 @@ enum Release {
 
 	FIRST("56ccef5", LedgerProgram.class, FirstReleaseApiTests.class),
 
-	SECOND("b94f3d8", LedgerProgram.class, OnceJobs.class);
+	SECOND("b94f3d8", LedgerProgram.class, OnceJobs.class),
+
+	THIRD("b08d0f7", LedgerProgram.class, OnceJobs.class);
 
 	/** The classes of the library under test. */
 	static final Path CURRENT = Path

@@ -15,7 +15,6 @@ import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
@@ -65,9 +64,10 @@ class ReleasedNamesTests {
 	 * Covers the beans of every condition. {@link RollingUpgradeTests} checks the
 	 * aliases.
 	 */
-	@Test
-	void beansKeepTheirNames() throws IOException {
-		Set<String> released = beanNames(Release.SECOND.jar());
+	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	void beansKeepTheirNames(Release release) throws IOException {
+		Set<String> released = beanNames(release.jar());
 		assertThat(released).contains("distributedLockTemplate", "connectionFactoryTransactionManager");
 		assertThat(beanNames(Release.CURRENT)).containsAll(released);
 	}
@@ -87,9 +87,10 @@ class ReleasedNamesTests {
 	}
 
 	/** japicmp accepts a constant that is no longer public. */
-	@Test
-	void constantsStayPublic() throws IOException {
-		List<String> released = publicFields(Release.SECOND.jar());
+	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	void constantsStayPublic(Release release) throws IOException {
+		List<String> released = publicFields(release.jar());
 		assertThat(released).contains("org.lockspring.core.LockShutdown.PHASE");
 		assertThat(publicFields(Release.CURRENT)).containsAll(released);
 	}
@@ -97,7 +98,7 @@ class ReleasedNamesTests {
 	private static List<String> publicFields(Path library) throws IOException {
 		return new ClassFileImporter().importUrl(library.toUri().toURL())
 			.stream()
-			.filter(ReleasedNamesTests::isPublic)
+			.filter((type) -> isPublic(type) && !type.getName().startsWith("org.lockspring.internal."))
 			.flatMap((type) -> type.getFields().stream())
 			.filter((field) -> field.getModifiers().contains(JavaModifier.PUBLIC))
 			.map(JavaField::getFullName)
@@ -109,23 +110,24 @@ class ReleasedNamesTests {
 				&& type.getEnclosingClass().map(ReleasedNamesTests::isPublic).orElse(true);
 	}
 
-	@Test
+	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
 	@UsesServer({ "redis", "postgresql" })
-	void metersAndEndpointsKeepTheirFields() throws IOException {
-		Set<String> released = observe(Release.SECOND.jar());
+	void metersAndEndpointsKeepTheirFields(Release release) throws IOException {
+		Set<String> released = observe(release, release.jar());
 		assertThat(String.join("\n", released)).contains("lock.acquire ", "lock.hold ", "lock.renew ", "handover",
 				"unused.token", "locks.runs[].", "heldBy.instance", "longestWait", "unmetAssumptions",
 				"assumptions[].remedy");
-		assertThat(observe(Release.CURRENT)).containsAll(released);
+		assertThat(observe(release, Release.CURRENT)).containsAll(released);
 	}
 
 	/** Hold, renew, await and hand over a lock, and return what an operator sees. */
-	private static Set<String> observe(Path library) throws IOException {
+	private static Set<String> observe(Release release, Path library) throws IOException {
 		Set<String> seen = new TreeSet<>();
 		try (RedisServer redis = RedisServer.start("appendonly no");
-				Ledger ledger = new Ledger(Release.SECOND, library,
+				Ledger ledger = new Ledger(release, library,
 						LedgerDatabase.postgres()
-							.install(Release.SECOND, "spring.data.redis.port=" + redis.port(),
+							.install(release, "spring.data.redis.port=" + redis.port(),
 									"lock.hand-over.max-time=1h", "lock.fencing.claim-on-acquire=false",
 									"management.endpoints.web.exposure.include=health,locks",
 									"management.endpoint.health.show-details=always"))) {

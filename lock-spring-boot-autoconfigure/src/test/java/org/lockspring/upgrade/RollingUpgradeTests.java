@@ -10,7 +10,6 @@ import java.util.stream.Stream;
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
@@ -90,15 +89,17 @@ class RollingUpgradeTests {
 		upgrade(release, LedgerDatabase.mariaDb(), "jdbc");
 	}
 
-	@Test
-	void transactionOnPostgres() throws IOException {
-		upgrade(Release.SECOND, LedgerDatabase.postgres(), "transaction");
+	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	void transactionOnPostgres(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.postgres(), "transaction");
 	}
 
-	@Test
+	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
 	@UsesServer("mariadb")
-	void transactionOnMariaDb() throws IOException {
-		upgrade(Release.SECOND, LedgerDatabase.mariaDb(), "transaction");
+	void transactionOnMariaDb(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.mariaDb(), "transaction");
 	}
 
 	private static void upgrade(Release release, LedgerDatabase database, String backend, String... store)
