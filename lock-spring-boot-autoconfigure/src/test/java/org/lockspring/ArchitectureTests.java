@@ -72,6 +72,8 @@ class ArchitectureTests {
 
 	private static final String AUTOCONFIGURE = "autoconfigure";
 
+	private static final String STATE = "internal.transaction";
+
 	/** Layer 2, each the home of one library. They do not know each other. */
 	private static final Set<String> LIBRARIES = Set.of("redis", "etcd", "zookeeper", "jdbc", "mongodb");
 
@@ -92,7 +94,7 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.r2dbc..", "io.r2dbc.."), Set.of("r2dbc")),
 			Map.entry(List.of("org.springframework.jdbc..", "javax.sql..", "java.sql.."), Set.of("jdbc")),
 			Map.entry(List.of("org.springframework.transaction.."),
-					Set.of("transaction", "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
+					Set.of("transaction", STATE, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of("redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
@@ -296,29 +298,38 @@ class ArchitectureTests {
 		LayeredArchitecture layers = layeredArchitecture().consideringOnlyDependenciesInAnyPackage(ROOT + "..")
 			.withOptionalLayers(true)
 			.layer("root")
-			.definedBy(ROOT);
+			.definedBy(ROOT)
+			.layer("internal")
+			.definedBy(ROOT + ".internal");
 		for (Set<String> names : List.of(
-				Set.of("fencing", "backend", "sql", "core", "leader", "once", "assumption", AUTOCONFIGURE), LIBRARIES,
-				ENTRANCES)) {
+				Set.of("fencing", "backend", "sql", STATE, "core", "leader", "once", "assumption", AUTOCONFIGURE),
+				LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
 		}
 		layers = layers.whereLayer("fencing").mayNotAccessAnyLayer();
-		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing");
+		layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
+		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
+		layers = layers.whereLayer(STATE).mayOnlyAccessLayers("root", "internal");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing");
 		for (String library : LIBRARIES) {
-			layers = layers.whereLayer(library).mayOnlyAccessLayers("backend", "sql", "root", "fencing");
+			layers = layers.whereLayer(library)
+				.mayOnlyAccessLayers("backend", "sql", STATE, "root", "fencing", "internal");
 		}
 		// No backend: its library may be absent at run time
-		layers = layers.whereLayer("core").mayOnlyAccessLayers("backend", "root", "fencing");
+		layers = layers.whereLayer("core").mayOnlyAccessLayers("backend", "root", "fencing", "internal");
 		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing");
 		for (String feature : List.of("once", "assumption")) {
-			layers = layers.whereLayer(feature).mayOnlyAccessLayers("core", "backend", "root", "fencing");
+			layers = layers.whereLayer(feature).mayOnlyAccessLayers("core", "backend", "root", "fencing", "internal");
 		}
 		for (String entrance : ENTRANCES) {
-			List<String> below = new ArrayList<>(List.of("leader", "once", "assumption", "core", "root", "fencing"));
+			List<String> below = new ArrayList<>(
+					List.of("leader", "once", "assumption", "core", "root", "fencing", "internal"));
+			if (entrance.equals("transaction")) {
+				below.add(STATE);
+			}
 			if (entrance.equals("jpa")) {
 				below.add("backend"); // it takes part in the transactions that a backend
 										// begins

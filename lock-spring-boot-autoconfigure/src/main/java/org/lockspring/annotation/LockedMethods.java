@@ -2,7 +2,6 @@ package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,6 +15,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.SoleTransaction;
+
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.MethodClassKey;
@@ -93,14 +94,11 @@ final class LockedMethods {
 		String subject = LockedMethod.describe(method, type);
 		LockKeyExpression expression = key(declaration, LockDeclarations.declaring(declaration, method, type), subject);
 		checkPlaceholders(annotation, subject);
-		// Spring's name of the method's transaction. The parameters tell overloads apart
-		String transaction = ClassUtils.getQualifiedMethodName(method, type)
-				+ Arrays.toString(method.getParameterTypes()).replace('[', '(');
 		LockRequest request = LockRequest.of(expression.text())
 			.withMode(annotation.mode())
 			.withAutoRenew(annotation.autoRenew())
 			.withCaller(LockedMethod.name(method, type))
-			.withTransaction(transaction)
+			.withTransaction(SoleTransaction.of(method, type).text())
 			.withName(expression.name());
 		request = with(request, request::withTtl, subject + " ttl", annotation.ttl(), "10ms to 365d");
 		request = with(request, request::withWaitTime, subject + " waitTime", annotation.waitTime(), "0s to 24h");

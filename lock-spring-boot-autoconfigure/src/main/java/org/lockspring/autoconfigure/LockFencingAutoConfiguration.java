@@ -102,6 +102,11 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		return new DeferredRelease();
 	}
 
+	@Bean
+	CallbackFailures distributedLockCallbackFailures() {
+		return new CallbackFailures();
+	}
+
 	/**
 	 * Configures a guard for the database of the application. The claim of a fencing
 	 * token then becomes part of every transaction. Locks that belong to a transaction

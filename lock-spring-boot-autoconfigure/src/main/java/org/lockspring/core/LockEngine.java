@@ -2,6 +2,7 @@ package org.lockspring.core;
 
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The parts that the callers and the leases of one template share.
@@ -11,5 +12,10 @@ import java.util.function.Consumer;
  */
 record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
 		Consumer<LockLostEvent> losses, UnusedTokens unusedTokens) {
+
+	/** Return the participants that also have an internal role. */
+	<T> Stream<T> participants(Class<T> role) {
+		return this.participants.stream().filter(role::isInstance).map(role::cast);
+	}
 
 }

@@ -22,6 +22,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.SectionRequest.Use;
+import org.lockspring.internal.FailureListener;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -114,14 +116,25 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	public <T extends @Nullable Object, E extends Throwable> T executeAll(List<LockRequest> requests,
 			LockCallback<T, E> callback) throws E {
 		TransactionSections inTransactions = this.transactions;
-		if (inTransactions != null && requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
-			return executeInTransaction(inTransactions, requests, callback);
+		try {
+			if (inTransactions != null
+					&& requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
+				return executeInTransaction(inTransactions, requests, callback);
+			}
+			LockedSection section = open(requests, callback);
+			section.use();
+			T result = section.call(callback);
+			section.leave(null);
+			return result;
 		}
-		LockedSection section = open(requests, callback);
-		section.use();
-		T result = section.call(callback);
-		section.leave(null);
-		return result;
+		catch (RuntimeException ex) {
+			throw failed(ex);
+		}
+	}
+
+	private RuntimeException failed(RuntimeException failure) {
+		this.engine.participants(FailureListener.class).forEach((listener) -> listener.failed(failure));
+		return failure;
 	}
 
 	/** Acquire the locks of the store, and inside them those of the transaction. */
@@ -223,7 +236,12 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			Thread.currentThread().interrupt();
 			throw new LockNotAcquiredException("Interrupted while waiting for lock " + pending.description(), ex);
 		}
-		return pending.get();
+		try {
+			return pending.get();
+		}
+		catch (RuntimeException ex) {
+			throw failed(ex);
+		}
 	}
 
 	/**

@@ -56,7 +56,7 @@ final class TransactionSections {
 			Runnable begun) throws E {
 		SortedMap<String, LockRequest> missing = new TreeMap<>();
 		requests.forEach((request) -> missing.put(this.names.of(request.key()), this.settings.complete(request)));
-		LockLease held = null;
+		TransactionLease held = null;
 		for (Map.Entry<String, LockRequest> wanted : new TreeMap<>(missing).entrySet()) {
 			TransactionLease known = findHeld(wanted.getValue().key(), wanted.getKey());
 			if (known != null) {
@@ -65,6 +65,7 @@ final class TransactionSections {
 				held = known;
 			}
 		}
+		long commitsBefore = (held != null) ? held.commits() : 0;
 		try {
 			if (held != null && missing.isEmpty()) {
 				begun.run();
@@ -73,7 +74,8 @@ final class TransactionSections {
 			return acquire(missing, callback, begun);
 		}
 		catch (Throwable ex) {
-			throw (E) ex;
+			throw (E) ((held != null && ex instanceof RuntimeException failure) ? held.outcome(failure, commitsBefore)
+					: ex);
 		}
 	}
 

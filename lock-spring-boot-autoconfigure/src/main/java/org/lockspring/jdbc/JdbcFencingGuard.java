@@ -17,11 +17,13 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlTrait;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
@@ -209,7 +211,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 */
 	public boolean isInReadOnlyTransaction() {
 		return TransactionSynchronizationManager.isCurrentTransactionReadOnly()
-				&& TransactionSynchronizationManager.isActualTransactionActive()
+				&& TransactionSynchronizationManager.isActualTransactionActive() && !TransactionState.isEnding()
 				&& TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
 	}
 
@@ -298,7 +300,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	 */
 	@Override
 	public boolean joinsCurrentTransaction() {
-		return OpenTransaction.canWrite(this.dataSource);
+		return TransactionState.isOpen() && OpenTransaction.canWrite(this.dataSource);
 	}
 
 	/**

@@ -7,18 +7,22 @@ import java.util.Optional;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.transaction.TransactionState;
+
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * The transaction of the current thread.
+ * The connection of the thread's transaction on one data source. {@link TransactionState}
+ * knows the phase of that transaction.
  */
 final class OpenTransaction {
 
@@ -48,8 +52,7 @@ final class OpenTransaction {
 
 	/**
 	 * Return whether the transaction on a data source has completed, and runs its
-	 * callbacks. Spring still reports it as active, so the transaction fence binds its
-	 * status meanwhile.
+	 * callbacks.
 	 */
 	static boolean hasCompleted(DataSource dataSource) {
 		return completed(dataSource).isPresent();
@@ -69,8 +72,8 @@ final class OpenTransaction {
 
 	private static Optional<JdbcTransactionObjectSupport> completed(DataSource dataSource) {
 		Object holder = TransactionSynchronizationManager.getResource(dataSource);
-		for (Object key : TransactionSynchronizationManager.getResourceMap().keySet()) {
-			if (key instanceof DefaultTransactionStatus status && !status.isCompleted()
+		for (TransactionStatus completed : TransactionState.completed()) {
+			if (completed instanceof DefaultTransactionStatus status
 					&& status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc
 					&& jdbc.hasConnectionHolder() && jdbc.getConnectionHolder().equals(holder)) {
 				return Optional.of(jdbc);

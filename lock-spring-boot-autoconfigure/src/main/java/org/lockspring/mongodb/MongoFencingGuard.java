@@ -17,6 +17,8 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.transaction.TransactionState;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
@@ -206,9 +208,7 @@ public final class MongoFencingGuard implements FencingGuard, AopInfrastructureB
 	}
 
 	private boolean isInTransaction() {
-		return TransactionSynchronizationManager.isActualTransactionActive()
-				&& TransactionSynchronizationManager.isSynchronizationActive()
-				&& MongoDatabaseUtils.isTransactionActive(this.factory);
+		return TransactionState.isOpen() && MongoDatabaseUtils.isTransactionActive(this.factory);
 	}
 
 	@Override

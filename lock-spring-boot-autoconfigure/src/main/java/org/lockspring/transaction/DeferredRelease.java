@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.transaction.TransactionState;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -46,14 +48,14 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 	@Override
 	public void acquired(ManagedLease lease) {
-		if (CurrentTransaction.isOpen()) {
+		if (TransactionState.isOpen()) {
 			register(lease);
 		}
 	}
 
 	@Override
 	public void entering(ManagedLease lease) {
-		if (CurrentTransaction.isOpen() && !PendingReleases.current().orElseThrow().contains(lease)) {
+		if (TransactionState.isOpen() && !PendingReleases.current().orElseThrow().contains(lease)) {
 			register(lease);
 		}
 	}

@@ -14,6 +14,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.transaction.TransactionState;
+
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
@@ -75,6 +77,10 @@ final class FencedLease implements TransactionSynchronization {
 		claim.make(this.transaction != null, hasRead);
 	}
 
+	boolean hasClaims() {
+		return !this.claims.isEmpty();
+	}
+
 	void claimAgain() {
 		this.claims.forEach(Claim::makeAgain);
 	}
@@ -132,7 +138,7 @@ final class FencedLease implements TransactionSynchronization {
 			// JPA rolls back in its commit. PostgreSQL may refuse all statements until
 			// then
 			if (ex instanceof LockException
-					|| CurrentTransaction.status().filter(TransactionStatus::isRollbackOnly).isEmpty()) {
+					|| TransactionState.status().filter(TransactionStatus::isRollbackOnly).isEmpty()) {
 				throw ex;
 			}
 		}
@@ -143,9 +149,7 @@ final class FencedLease implements TransactionSynchronization {
 		if (this.refusal == null && this.claims.stream().anyMatch(Claim::isShared)) {
 			// These transactions wait for each other's commits, so a commit must not wait
 			// for a row
-			CurrentTransaction.status()
-				.filter((status) -> !status.isRollbackOnly())
-				.ifPresent(TransactionStatus::flush);
+			TransactionState.status().filter((status) -> !status.isRollbackOnly()).ifPresent(TransactionStatus::flush);
 		}
 		// Otherwise, the listener checks later, after the callbacks of others
 		if (this.refusal != null || this.transaction == null) {
@@ -170,9 +174,6 @@ final class FencedLease implements TransactionSynchronization {
 			return;
 		}
 		this.completed = true;
-		if (status != STATUS_ROLLED_BACK) {
-			this.lease.committed(status == STATUS_COMMITTED && this.whole && !this.claims.isEmpty());
-		}
 		if (status != STATUS_COMMITTED) {
 			restoreClaims();
 		}

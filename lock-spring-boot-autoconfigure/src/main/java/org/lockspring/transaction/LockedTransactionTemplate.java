@@ -13,6 +13,8 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.SoleTransaction;
+
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
@@ -79,9 +81,9 @@ public final class LockedTransactionTemplate {
 		this.locks = locks;
 		this.manager = manager;
 		this.definition = new DefaultTransactionDefinition(definition);
-		this.signature = "(" + managerIds.computeIfAbsent(manager, (absent) -> lastManagerId.incrementAndGet()) + ","
+		this.signature = managerIds.computeIfAbsent(manager, (absent) -> lastManagerId.incrementAndGet()) + ","
 				+ definition.getPropagationBehavior() + "," + definition.getIsolationLevel() + ","
-				+ definition.isReadOnly() + ")";
+				+ definition.isReadOnly();
 	}
 
 	/**
@@ -112,7 +114,7 @@ public final class LockedTransactionTemplate {
 		TransactionTemplate transaction = new TransactionTemplate(this.manager, this.definition);
 		String name = unusedName(Objects.requireNonNullElse(this.definition.getName(), DEFAULT_NAME));
 		transaction.setName(name);
-		String declared = name + this.signature;
+		String declared = new SoleTransaction(name, this.signature).text();
 		TransactionScope outer = TransactionScope.current();
 		return this.locks.executeAll(requests.stream().map((request) -> request.withTransaction(declared)).toList(),
 				(lease) -> {
@@ -128,7 +130,7 @@ public final class LockedTransactionTemplate {
 		boolean used = CurrentLock.leases()
 			.stream()
 			.anyMatch((lease) -> lease instanceof ManagedLease managed
-					&& TransactionFence.consistsOf(managed.request(), name));
+					&& SoleTransaction.declares(managed.request().transaction(), name));
 		return used ? unusedName(name + ".inner") : name;
 	}
 

@@ -32,6 +32,9 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.SoleTransaction;
+import org.lockspring.internal.transaction.TransactionState;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -84,6 +87,8 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
 	private final Set<String> reported = ConcurrentHashMap.newKeySet();
+
+	private final SeparateTransactions separate = new SeparateTransactions();
 
 	/**
 	 * Create a fence that never leaves the first claim to the transaction.
@@ -138,14 +143,14 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (lease.mode() != LockMode.CORRECTNESS) {
 			return;
 		}
-		if (CurrentTransaction.lockInCallback()) {
+		if (TransactionState.lockInCallback()) {
 			commitTrailingWrites(lease, CurrentLock.leases().stream());
 		}
 		try {
 			if (this.claimOnAcquire) {
 				claimAhead(lease);
 			}
-			if (canWrite()) {
+			if (TransactionState.canWrite()) {
 				fence(lease, null);
 			}
 		}
@@ -155,10 +160,6 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 					refusal.getMessage()));
 			throw refusal;
 		}
-	}
-
-	private static boolean canWrite() {
-		return CurrentTransaction.isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
 	}
 
 	/**
@@ -171,10 +172,10 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		if (lease.mode() != LockMode.CORRECTNESS) {
 			return;
 		}
-		if (CurrentTransaction.lockInCallback()) {
+		if (TransactionState.lockInCallback()) {
 			commitTrailingWrites(lease, CurrentLock.leases().stream());
 		}
-		if (!canWrite()) {
+		if (!TransactionState.canWrite()) {
 			return;
 		}
 		if (!lease.isValid()) {
@@ -196,7 +197,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	public void leaving(LockLease lease) {
 		// A callback that only unlocks must not need a second connection
 		if (lease instanceof ManagedLease managed && lease.mode() == LockMode.CORRECTNESS
-				&& CurrentTransaction.isLockedInCallback()) {
+				&& TransactionState.isLockedInCallback()) {
 			commitTrailingWrites(managed, Stream.concat(Stream.of(lease), CurrentLock.leases().stream()));
 		}
 	}
@@ -237,6 +238,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 */
 	@Override
 	public void locked(LockLease lease) {
+		if (lease instanceof TrackedLease tracked) {
+			TransactionState.writesUnder(tracked, false);
+		}
 		if (this.claimOnAcquire) {
 			this.guards.get()
 				.stream()
@@ -280,17 +284,12 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 			return;
 		}
 		List<FencingGuard> later = claimedAtBegin(lease);
-		// Otherwise, a guard would join a transaction that has ended
-		TransactionSynchronizationManager.setActualTransactionActive(CurrentTransaction.isOpen());
-		try {
-			guards(lease).filter((guard) -> !later.contains(guard) && !guard.joinsCurrentTransaction())
-				.forEach((guard) -> guard.claim(lease.name(), token(lease)));
-			if (!active && later.isEmpty()) {
-				this.claimedAt.put(lease.acquisition(), System.nanoTime());
-			}
-		}
-		finally {
-			TransactionSynchronizationManager.setActualTransactionActive(active);
+		// A guard of the application may take an ending transaction for an open one
+		boolean open = TransactionState.isOpen();
+		guards(lease).filter((guard) -> !later.contains(guard) && !(open && guard.joinsCurrentTransaction()))
+			.forEach((guard) -> guard.claim(lease.name(), token(lease)));
+		if (!active && later.isEmpty()) {
+			this.claimedAt.put(lease.acquisition(), System.nanoTime());
 		}
 	}
 
@@ -312,8 +311,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 				|| !transaction.isNewTransaction()) {
 			return;
 		}
-		CurrentTransaction.begun(status);
+		TransactionState.begun(status);
 		if (!transaction.isReadOnly()) {
+			this.separate.begun();
 			// Locks of different senders may have equal tokens
 			Set<Map.Entry<String, FencingToken>> claimed = new HashSet<>();
 			// All transactions claim in the same order, which prevents deadlocks
@@ -332,7 +332,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		String name = String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
 		String expected = lease.request().transaction();
 		// The method may begin another transaction than its own, or none
-		boolean whole = transaction != null && consistsOf(lease.request(), name);
+		boolean whole = transaction != null && SoleTransaction.declares(expected, name);
 		FencedLease fenced = new FencedLease(lease, transaction, whole);
 		boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
 		try {
@@ -370,11 +370,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 			}
 		}
 		FencedLeases.register(fenced, lease, transaction);
-	}
-
-	/** Return whether a request declares a transaction, with or without a signature. */
-	static boolean consistsOf(LockRequest request, String transaction) {
-		return request.transaction().equals(transaction) || request.transaction().startsWith(transaction + "(");
+		TransactionState.writesUnder(lease, whole && fenced.hasClaims());
 	}
 
 	/**
@@ -383,7 +379,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 */
 	private boolean mayPredate(ManagedLease lease) {
 		Long claimed = this.claimedAt.get(lease.acquisition());
-		return claimed == null || !CurrentTransaction.beganAfter(claimed);
+		return claimed == null || !TransactionState.beganAfter(claimed);
 	}
 
 	private Stream<FencingGuard> guards(ManagedLease lease) {
@@ -414,7 +410,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	public void beforeCommit(TransactionExecution transaction) {
 		if (transaction instanceof TransactionStatus && transaction.isNewTransaction()) {
 			FencedLeases.in(transaction).forEach(FencedLease::checkCommit);
-			CurrentTransaction.markCompleting(transaction);
+			TransactionState.committing(transaction);
 		}
 	}
 
@@ -435,14 +431,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 */
 	private static void end(TransactionExecution transaction, int status) {
 		FencedLeases.in(transaction).forEach((fenced) -> fenced.afterCompletion(status));
-		CurrentTransaction.ended(transaction);
-		if (status != TransactionSynchronization.STATUS_ROLLED_BACK && transaction.isNewTransaction()
-				&& !transaction.isReadOnly()) {
-			// Locks that belong to an outer transaction have no claim that would note the
-			// commit
-			TrackedLease.recordWrite(
-					CurrentLock.leases().stream().filter((lease) -> !(lease instanceof ManagedLease)).toList());
-		}
+		TransactionState.ended(transaction, status);
 	}
 
 }

@@ -127,8 +127,8 @@ class ReleasedNamesTests {
 		try (RedisServer redis = RedisServer.start("appendonly no");
 				Ledger ledger = new Ledger(release, library,
 						LedgerDatabase.postgres()
-							.install(release, "spring.data.redis.port=" + redis.port(),
-									"lock.hand-over.max-time=1h", "lock.fencing.claim-on-acquire=false",
+							.install(release, "spring.data.redis.port=" + redis.port(), "lock.hand-over.max-time=1h",
+									"lock.fencing.claim-on-acquire=false",
 									"management.endpoints.web.exposure.include=health,locks",
 									"management.endpoint.health.show-details=always"))) {
 			assertThat(ledger.get("/once/duration?id=1")).isEqualTo("done");

@@ -1,4 +1,4 @@
-package org.lockspring.transaction;
+package org.lockspring.internal.transaction;
 
 import java.util.HashMap;
 import java.util.List;
@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.core.OrderComparator;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
@@ -18,7 +19,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * whenever it is read, also for every savepoint and suspension. To keep the cost of a
  * lock constant, locks find their state here, and adjacent callbacks share one entry.
  */
-final class TransactionCallbacks implements TransactionSynchronization, PriorityOrdered {
+public final class TransactionCallbacks implements TransactionSynchronization, PriorityOrdered {
 
 	/** A longer list is no longer searched for adjacent callbacks. */
 	private static final int MAX_SEARCHED = 32;
@@ -41,7 +42,7 @@ final class TransactionCallbacks implements TransactionSynchronization, Priority
 	}
 
 	/** Return those of the thread; empty if synchronization is not active. */
-	static Optional<TransactionCallbacks> current() {
+	public static Optional<TransactionCallbacks> current() {
 		if (!TransactionSynchronizationManager.isSynchronizationActive()) {
 			return Optional.empty();
 		}
@@ -64,17 +65,17 @@ final class TransactionCallbacks implements TransactionSynchronization, Priority
 	}
 
 	/** Return the one object of a type that belongs to this list. */
-	<T> T state(Class<T> type, Supplier<T> factory) {
+	public <T> T state(Class<T> type, Supplier<T> factory) {
 		return type.cast(this.states.computeIfAbsent(type, (absent) -> factory.get()));
 	}
 
 	/** Register a callback with the highest precedence. */
-	void registerFirst(TransactionSynchronization callback) {
+	public void registerFirst(TransactionSynchronization callback) {
 		this.firstCallbacks = register(callback, this.firstCallbacks, CallbackGroup.First::new);
 	}
 
 	/** Register a callback with the lowest precedence, which is Spring's default. */
-	void registerLast(TransactionSynchronization callback) {
+	public void registerLast(TransactionSynchronization callback) {
 		this.lastCallbacks = register(callback, this.lastCallbacks, CallbackGroup::new);
 	}
 

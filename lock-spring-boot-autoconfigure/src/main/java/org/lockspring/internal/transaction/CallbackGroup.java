@@ -1,4 +1,4 @@
-package org.lockspring.transaction;
+package org.lockspring.internal.transaction;
 
 import java.util.ArrayList;
 import java.util.List;

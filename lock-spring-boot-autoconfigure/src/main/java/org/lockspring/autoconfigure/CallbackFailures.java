@@ -1,0 +1,17 @@
+package org.lockspring.autoconfigure;
+
+import org.lockspring.core.LeaseParticipant;
+import org.lockspring.internal.FailureListener;
+import org.lockspring.internal.transaction.TransactionState;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/** Tells a committed transaction about the locks that fail in its callbacks. */
+record CallbackFailures() implements LeaseParticipant, FailureListener, AopInfrastructureBean {
+
+	@Override
+	public void failed(RuntimeException failure) {
+		TransactionState.lockFailed(failure);
+	}
+
+}
