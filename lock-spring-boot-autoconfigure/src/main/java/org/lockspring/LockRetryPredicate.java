@@ -12,18 +12,22 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.TransactionConflict;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.resilience.retry.MethodRetryPredicate;
 
 /**
  * Matches the lock failures that have committed nothing and can succeed on a retry: a
- * busy lock, a {@linkplain LockUnavailableException#isRetryable() transient} outage, and
- * a lost lock whose transaction was rolled back. Use it with
- * {@code @Retryable(predicate = LockRetryPredicate.class)},
+ * busy lock, a {@linkplain LockUnavailableException#isRetryable() transient} outage, a
+ * lost lock whose transaction was rolled back, and a lock that is refused because the
+ * open transaction has an old snapshot. That last case needs a retry around the
+ * transaction. Use it with {@code @Retryable(predicate = LockRetryPredicate.class)},
  * {@code RetryPolicy.builder().predicate(...)} or Reactor's {@code Retry.filter(...)}.
  * <p>
  * It does not match if the failure has left an annotated method or callback that has
- * already committed under a {@link LockMode#CORRECTNESS} lock. It cannot know of:
+ * already committed under a {@link LockMode#CORRECTNESS} lock, or an after-commit
+ * callback. It cannot know of:
  * <ul>
  * <li>earlier commits outside such a method or callback: without a lock, under an
  * {@link LockMode#EFFICIENCY} lock, or under a lease from {@code acquire} or a
@@ -82,7 +86,7 @@ public final class LockRetryPredicate implements Predicate<Throwable>, MethodRet
 	}
 
 	private static boolean isRefusal(Throwable failure) {
-		return isLoss(failure) || failure instanceof LockNotAcquiredException
+		return isLoss(failure) || failure instanceof LockNotAcquiredException || failure instanceof TransactionConflict
 				|| (failure instanceof LockUnavailableException unavailable && unavailable.isRetryable())
 				|| (failure instanceof WorkAlreadyDoneException done && !done.isFromInnerCall());
 	}

@@ -9,7 +9,10 @@ import java.util.concurrent.ExecutionException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.mybatis.spring.MyBatisSystemException;
+
+import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.transaction.TransactionSystemException;
 
 /** Every kind of failure, with its classification. All of them contain a secret. */
@@ -30,6 +33,8 @@ public final class LockFailures {
 				new Failure("stale", stale, true, 503, "Lock lost"),
 				new Failure("regression", new FencingTokenRegressionException(SECRET, older, newer, SECRET), true, 503,
 						"Lock lost"),
+				new Failure("conflict", new TransactionConflictException(SECRET), true, 409, "Resource changed"),
+				internal("own-deadlock", new CannotAcquireLockException(SECRET)),
 				new Failure("done", done(), false, 409, "Already done"),
 				internal("inner-done", new WorkAlreadyDoneException(SECRET, done())), internal("unknown", unknown()),
 				internal("missing-table", new LockUnavailableException(SECRET, null, false)),

@@ -3,11 +3,14 @@ package org.lockspring.jdbc;
 import java.util.List;
 import java.util.Map;
 
+import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
+
 import org.springframework.dao.CannotAcquireLockException;
 
 /** Makes {@linkplain FenceClaim claims} on the connections of one session. */
@@ -55,10 +58,9 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 		// After the wait: this query takes the snapshot if there is none yet
 		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
 		if (!claim.isCurrent(snapshot, newest)) {
-			throw new CannotAcquireLockException(("The transaction has read data before it claimed '%s', and another "
-					+ "holder has changed data since. Acquire the lock before the transaction begins, or run the "
-					+ "transaction again with the isolation level READ_COMMITTED")
-				.formatted(claim.resource()));
+			throw new TransactionConflictException(("The transaction has read data before it claimed '%s', and another "
+					+ "holder has changed data since. %s")
+				.formatted(claim.resource(), TransactionConflict.REMEDY));
 		}
 	}
 

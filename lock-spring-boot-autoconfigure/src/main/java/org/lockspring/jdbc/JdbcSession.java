@@ -19,6 +19,8 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
@@ -27,6 +29,7 @@ import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlSession;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.TransactionSession;
+
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
@@ -221,12 +224,16 @@ final class JdbcSession implements TransactionSession {
 
 	private @Nullable DataAccessException translate(String task, @Nullable String sql, SQLException ex) {
 		SqlError error = classify(ex);
-		if ((error == SqlError.BLOCKED || error == SqlError.CONFLICT) && OpenTransaction.canWrite(this.dataSource)
-				&& dialect().hasRolledBack(this, error, ex.getErrorCode())) {
+		boolean inTransaction = (error == SqlError.BLOCKED || error == SqlError.CONFLICT)
+				&& OpenTransaction.canWrite(this.dataSource);
+		if (inTransaction && dialect().hasRolledBack(this, error, ex.getErrorCode())) {
 			OpenTransaction.preventCommit(this.dataSource, ex);
 		}
 		DataAccessException usual = SPRING.translate(task, sql, ex);
 		String message = task + "; SQL [" + sql + "]; " + ex.getMessage();
+		if (inTransaction && error == SqlError.CONFLICT) {
+			return new TransactionConflictException(message + ". " + TransactionConflict.REMEDY, ex);
+		}
 		return switch (error) {
 			case BLOCKED -> new RowBlockedException(message, ex);
 			case CONFLICT ->

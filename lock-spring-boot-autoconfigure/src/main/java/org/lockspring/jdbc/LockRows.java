@@ -8,6 +8,8 @@ import java.util.Map;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.RowLock;
 import org.lockspring.sql.SqlDatabase;
@@ -16,6 +18,7 @@ import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
+
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -83,7 +86,8 @@ final class LockRows {
 			found = this.dialect.lock(this.session, SqlText.ROW_SELECT, row);
 		}
 		if (found.isEmpty()) {
-			throw new CannotAcquireLockException("The row of the lock is newer than the transaction's snapshot");
+			throw new TransactionConflictException(
+					"The row of the lock is newer than the transaction's snapshot. " + TransactionConflict.REMEDY);
 		}
 		if (found.get(0).number(0) != 0) {
 			known.add(name);
@@ -115,8 +119,8 @@ final class LockRows {
 			return row.token();
 		}
 		if (checked && row.token() != 0 && !isLocked(row.name(), row.token())) {
-			throw new CannotAcquireLockException("Another holder has changed data since the transaction read some. "
-					+ "Acquire the lock before the transaction begins, or run the transaction again");
+			throw new TransactionConflictException(
+					"Another holder has changed data since the transaction read some. " + TransactionConflict.REMEDY);
 		}
 		if (row.token() == Long.MAX_VALUE) {
 			throw new DataIntegrityViolationException("Overflow",

@@ -16,10 +16,11 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
-import org.springframework.dao.CannotAcquireLockException;
 
 /**
  * The table {@code lock_run}. Its primary key, the name and the period, admits one run. A
@@ -108,7 +109,8 @@ record RunTable(JdbcSession session) {
 			.stream()
 			.findFirst()
 			.map(RunTable::run)
-			.orElseThrow(() -> new CannotAcquireLockException("The run is newer than the transaction's snapshot"));
+			.orElseThrow(() -> new TransactionConflictException(
+					"The run is newer than the transaction's snapshot. " + TransactionConflict.REMEDY));
 	}
 
 	void end(LockRun run) {

@@ -17,6 +17,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -177,10 +178,12 @@ public final class MongoFencingGuard implements FencingGuard, AopInfrastructureB
 		}
 		catch (MongoException ex) {
 			if (ex.getCode() == WRITE_CONFLICT) {
-				throw new CannotAcquireLockException(("MongoDB has aborted the transaction, because another holder of "
-						+ "'%s' has an open transaction, or has claimed since this one first read data. Run the "
-						+ "transaction again, or acquire the lock before it begins")
-					.formatted(resource), ex);
+				throw new TransactionConflictException(
+						("MongoDB has aborted the transaction, because another holder of "
+								+ "'%s' has an open transaction, or has claimed since this one first read data. Run the "
+								+ "transaction again, or acquire the lock before it begins")
+							.formatted(resource),
+						ex);
 			}
 			throw unavailable("claim '" + resource + "'", ex);
 		}

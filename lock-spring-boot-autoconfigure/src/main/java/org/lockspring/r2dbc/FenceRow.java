@@ -54,7 +54,7 @@ final class FenceRow {
 			return explained(lockAndUpdate(occasion));
 		}
 		Mono<Void> upsert = upsert(this.parameters).then(upsertUnhashed());
-		return explained((occasion == Occasion.ENTERING || occasion == Occasion.RESTORING)
+		return explained((occasion != Occasion.FIRST && occasion != Occasion.REPEATING)
 				? this.session.limitWait(this.timeout, upsert) : upsert);
 	}
 
@@ -134,11 +134,7 @@ final class FenceRow {
 	}
 
 	private LockUnavailableException staleSnapshot() {
-		return new LockUnavailableException(
-				("The transaction's snapshot is older than the last holder of '%s'. Retry the whole transaction, "
-						+ "acquire the lock before it begins, or use READ_COMMITTED")
-					.formatted(this.claim.resource()),
-				null, true);
+		return new ReactiveConflictException(this.claim.resource(), null);
 	}
 
 	/** Return whether the transaction sees the claim, without locking its row. */

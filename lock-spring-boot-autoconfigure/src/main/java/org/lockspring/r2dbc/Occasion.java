@@ -6,6 +6,11 @@ enum Occasion {
 	/** The connection has read nothing, and its transaction may have its own timeout. */
 	FIRST,
 
+	/**
+	 * As {@link #FIRST}, at the start of a transaction, where no client limits the wait.
+	 */
+	BEGINNING,
+
 	/** A lock is acquired inside a transaction, which may have read data. */
 	ENTERING,
 

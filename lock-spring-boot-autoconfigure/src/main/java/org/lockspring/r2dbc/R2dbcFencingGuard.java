@@ -59,8 +59,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 	 * @param connectionFactory the connections to the guarded database
 	 * @param namespace the origin of the tokens, for example the backend's name:
 	 * printable ASCII, at most 64 characters. Tokens of another origin are refused
-	 * @param claimTimeout how long a claim outside of a transaction may wait for the
-	 * transactions of older holders
+	 * @param claimTimeout how long a claim may wait for the transactions of older holders
 	 */
 	public R2dbcFencingGuard(ConnectionFactory connectionFactory, String namespace, Duration claimTimeout) {
 		this(connectionFactory, namespace, claimTimeout, LockTables.DEFAULT, null);

@@ -126,7 +126,7 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 			catch (R2dbcException ex) {
 				throw new LockUnavailableException(
 						("Lock %s could not be claimed in the open transaction: %s. Another holder's transaction "
-								+ "may still be open, or have committed after this one's snapshot. Retry the whole "
+								+ "may still be open. Retry the whole "
 								+ "transaction, or acquire the lock before it begins")
 							.formatted(LockRequest.describe(lease.key()), ex.getMessage()),
 						ex, true);

@@ -86,10 +86,12 @@ final class TransactionClaims {
 	}
 
 	private Mono<Void> claimFirst(LockLease lease) {
-		// Elsewhere, the wait has ended at a limit of the application
-		return claim(lease, Occasion.FIRST).onErrorMap(R2dbcException.class,
-				(ex) -> (session().has(SqlTrait.LOCKS_GAPS) && session().classify(ex) == SqlError.BLOCKED)
-						? this.guard.translate(lease.name(), ex) : ex);
+		return claim(lease, Occasion.BEGINNING).onErrorMap(R2dbcException.class,
+				(ex) -> switch (session().classify(ex)) {
+					case BLOCKED -> this.guard.translate(lease.name(), ex);
+					case CONFLICT -> new ReactiveConflictException(lease.name(), ex);
+					default -> ex;
+				});
 	}
 
 	/** Throws if the database is not supported, so only a claim may ask. */
@@ -137,6 +139,8 @@ final class TransactionClaims {
 			// The critical section may still begin a transaction of its own
 			return (this.readOnly ? claim : this.connection.stayInTransaction(session()).then(claim))
 				.onErrorResume(this::isAborted, (ex) -> ahead)
+				.onErrorMap((ex) -> ex instanceof R2dbcException && session().classify(ex) == SqlError.CONFLICT,
+						(ex) -> new ReactiveConflictException(lease.name(), ex))
 				.doOnSuccess((done) -> add(lease));
 		});
 	}

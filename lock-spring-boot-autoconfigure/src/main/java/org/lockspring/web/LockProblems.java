@@ -7,6 +7,8 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRetryPredicate;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.internal.TransactionConflict;
+
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 
@@ -32,6 +34,9 @@ final class LockProblems {
 		}
 		if (refusal instanceof WorkAlreadyDoneException) {
 			return problem(HttpStatus.CONFLICT, "Already done", "The operation has already run, or is not due.");
+		}
+		if (refusal instanceof TransactionConflict) {
+			return problem(HttpStatus.CONFLICT, "Resource changed", "Another operation has changed the resource.");
 		}
 		if (refusal instanceof LockUnavailableException) {
 			return problem(HttpStatus.SERVICE_UNAVAILABLE, "Lock unavailable",
