@@ -27,11 +27,13 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.jdbc.NotLockedException.Kind;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
@@ -226,7 +228,11 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 	@Override
 	public List<StoredRun> latestPeriods(String name, Instant before, int limit) {
-		return call(() -> this.table.obtain().latestPeriods(name, before, limit));
+		return call(() -> {
+			RunTable runs = this.table.obtain();
+			return (OpenTransaction.canWrite(this.dataSource) && runs.queryStartsSnapshot())
+					? runs.lockPeriods(name, before, limit) : runs.latestPeriods(name, before, limit);
+		});
 	}
 
 	@Override
@@ -262,8 +268,14 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	private <T extends @Nullable Object> T call(Supplier<T> statements) {
+		// Requests that each keep an idle connection and wait for another exhaust the
+		// pool
+		var unused = this.transactions.returnConnections();
 		try {
 			return statements.get();
+		}
+		catch (TransactionConflictException ex) {
+			throw ex;
 		}
 		catch (DataAccessException ex) {
 			throw unavailable(ex);

@@ -21,6 +21,7 @@ import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlText;
 
 /**
  * The table {@code lock_run}. Its primary key, the name and the period, admits one run. A
@@ -47,6 +48,9 @@ record RunTable(JdbcSession session) {
 
 	/** The period of a row that exists only while its lock is taken. */
 	private static final String GATE = "gate";
+
+	/** Periods of such rows that sort before and after all times. */
+	private static final List<String> BOUNDS = List.of("0", "00", "9");
 
 	private static final String SELECT = "SELECT name, period, period_end, outcome, instance, started_at, millis "
 			+ "FROM lock_run WHERE ";
@@ -78,11 +82,42 @@ record RunTable(JdbcSession session) {
 	 * whatever their period is, and then search for its rival.
 	 */
 	@Nullable LockRun rival(LockRun run, RivalSearch search) {
+		return search.choice().apply(lockPeriods(run.key(), search.before(), search.limit()));
+	}
+
+	/** Return whether a plain query would start the snapshot of the open transaction. */
+	boolean queryStartsSnapshot() {
+		return !this.session.dialect().text(SqlText.RUN_SELECT_NEWEST).isEmpty() && this.session.keepsSnapshot();
+	}
+
+	/**
+	 * Keep other runs with a name waiting until the open transaction ends, and return the
+	 * latest periods. With a snapshot from here, locks in the work would be refused.
+	 */
+	List<StoredRun> lockPeriods(String name, Instant before, int limit) {
 		// The key of a deleted row stays locked
-		Map<String, ?> row = row(run, "period", GATE);
-		this.session.insertUnlessPresent("{run_insert}", row);
-		this.session.update("DELETE FROM lock_run" + ROW, row);
-		return search.choice().apply(latestPeriods(run.key(), search.before(), search.limit()));
+		insertMarker(name, GATE);
+		deleteMarker(name, GATE);
+		if (!queryStartsSnapshot()) {
+			return latestPeriods(name, before, limit);
+		}
+		// A locking read also locks the gaps around its rows, which must not reach those
+		// of
+		// another name. It reads one live row beyond its range, hence two lower bounds
+		BOUNDS.forEach((bound) -> insertMarker(name, bound));
+		List<SqlRow> rows = this.session.query("{run_select_newest}", Map.of("name", new SqlKey(name), "first",
+				BOUNDS.get(1), "before", MILLIS.format(before), "rows", limit));
+		BOUNDS.forEach((bound) -> deleteMarker(name, bound));
+		return periods(rows);
+	}
+
+	private void insertMarker(String name, String period) {
+		LockRun marker = new LockRun(name, period, null, Outcome.STARTED, "-", Instant.EPOCH, Duration.ZERO);
+		this.session.insertUnlessPresent("{run_insert}", row(marker, "period", period));
+	}
+
+	private void deleteMarker(String name, String period) {
+		this.session.update("DELETE FROM lock_run" + ROW, Map.of("name", new SqlKey(name), "period", period));
 	}
 
 	/**
@@ -136,9 +171,12 @@ record RunTable(JdbcSession session) {
 	}
 
 	List<StoredRun> latestPeriods(String name, Instant before, int limit) {
-		return this.session
-			.query(PERIODS, Map.of("name", new SqlKey(name), "before", MILLIS.format(before), "rows", limit))
-			.stream()
+		return periods(this.session.query(PERIODS,
+				Map.of("name", new SqlKey(name), "before", MILLIS.format(before), "rows", limit)));
+	}
+
+	private static List<StoredRun> periods(List<SqlRow> rows) {
+		return rows.stream()
 			.filter((row) -> !row.text(2).isEmpty())
 			.map((row) -> new StoredRun(run(row),
 					row.text(2).endsWith("Z") ? null : OffsetDateTime.parse(row.text(2)).getOffset()))

@@ -214,8 +214,14 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 			return null;
 		}
 		LockRun first = this.starts.of(job);
-		return (period.begin().toInstant().isBefore(first.startedAt()) && this.store.latest(name, 1).isEmpty())
+		return (period.begin().toInstant().isBefore(first.startedAt()) && !hasRun(name, period))
 				? period.run(name, Outcome.MISSED, first.instance(), first.startedAt()).run() : null;
+	}
+
+	/** The first query usually suffices, and starts no snapshot. */
+	private boolean hasRun(String name, RunPeriod period) {
+		return !this.store.latestPeriods(name, period.end().toInstant(), 1).isEmpty()
+				|| !this.store.latest(name, 1).isEmpty();
 	}
 
 	/** Do the work of a run that is remembered already, unless another one was there. */

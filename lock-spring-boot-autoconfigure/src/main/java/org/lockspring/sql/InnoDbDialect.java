@@ -29,6 +29,10 @@ abstract class InnoDbDialect extends SqlDialect {
 			// MariaDB's driver would log a WARN for each call that finds the work done
 			case RUN_INSERT -> super.text(text).replaceFirst("INSERT", "INSERT IGNORE");
 			case RUN_SELECT -> super.text(text) + " LOCK IN SHARE MODE";
+			// The optimizer could scan, and lock, all of a small table
+			case RUN_SELECT_NEWEST -> "SELECT name, period, period_end, outcome, instance, started_at, millis "
+					+ "FROM lock_run FORCE INDEX (PRIMARY) WHERE name = :name AND period > :first AND period < :before "
+					+ "AND outcome <> :empty ORDER BY period DESC {limit} LOCK IN SHARE MODE";
 			case FENCE_CLAIM -> "{fence_update}";
 			case FALLS_BACK_TO_AUTO_COMMIT -> "SELECT 1 FROM DUAL WHERE @@autocommit";
 			default -> super.text(text);

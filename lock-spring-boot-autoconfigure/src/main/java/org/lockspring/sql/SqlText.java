@@ -122,6 +122,13 @@ public enum SqlText {
 			+ "WHERE name = :name AND period = :period"),
 
 	/**
+	 * Returns the latest periods of a name, after {@code :first} and before
+	 * {@code :before}, without starting the transaction's snapshot. It may lock those
+	 * rows and their direct neighbors. Empty if a plain query is as good.
+	 */
+	RUN_SELECT_NEWEST(""),
+
+	/**
 	 * For R2DBC, which refuses a dialect without it: {@link #FENCE_UPSERT}, unless the
 	 * row {@code :inner} has a greater token. {@code :owner} fits the narrowest column,
 	 * and {@code :text} is better if it fits. With {@link SqlTrait#LOCKS_GAPS}, it is

@@ -53,6 +53,11 @@ class Methods {
 		work.run();
 	}
 
+	@DistributedLock(key = "daily:#{#key}", mode = LockMode.CORRECTNESS, once = "@daily")
+	void daily(String key, Runnable work) {
+		work.run();
+	}
+
 	@DistributedLock(key = "#{#key}", mode = LockMode.CORRECTNESS, once = "forever")
 	void once(String key, Runnable work) {
 		work.run();

@@ -9,10 +9,14 @@ import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
+import org.lockspring.once.LockRuns;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -74,6 +78,24 @@ class OpenInViewQueueTests extends DatabaseFixture {
 			Callers.soon().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 1);
 			holder.commit();
 			requests.forEach(Caller::assertSucceeds);
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "jdbc", "transaction" })
+	void onceNeedsNoSecondConnectionBesideTheIdleOneOfItsRequest(String backend) {
+		start(backend); // creates the tables
+		HikariDataSource pool = Instance.pool(this.database, 1);
+		pool.setConnectionTimeout(Callers.PATIENCE.dividedBy(2).toMillis());
+		application(pool).withPropertyValues("lock.correctness.backend=" + backend).run((context) -> {
+			String key = newKey();
+			inView(context, (entities) -> {
+				entities.createNativeQuery("SELECT balance FROM account").getResultList();
+				assertThat(pool.getHikariPoolMXBean().getActiveConnections()).as("kept by the request").isEqualTo(1);
+				context.getBean(Methods.class).daily(key, Methods.NOTHING);
+				entities.createNativeQuery("SELECT balance FROM account").getResultList();
+				assertThat(context.getBean(LockRuns.class).findLast("daily:" + key)).isPresent();
+			});
 		});
 	}
 
