@@ -188,6 +188,10 @@ class LockLine {
 		else if (event instanceof Event.Leave leave) {
 			leave(leave.caller(), leave.used());
 		}
+		else if (event instanceof Event.Forsake forsake && forsake.caller().equals(holder())) {
+			this.hold = null;
+			free();
+		}
 		else if (event instanceof Event.Extend extend) {
 			extend(extend);
 		}
@@ -875,6 +879,10 @@ class LockLine {
 		 * The holder has ended. The lock is not kept if its critical section never ran.
 		 */
 		record Leave(Holder caller, boolean used) implements Event {
+		}
+
+		/** The holder's lease ends while its work goes on, so its entry has to expire. */
+		record Forsake(Holder caller) implements Event {
 		}
 
 		/** The holder is alive, and may want another ttl and minHold. */

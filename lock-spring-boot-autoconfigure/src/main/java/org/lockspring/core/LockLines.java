@@ -506,6 +506,11 @@ final class LockLines implements AutoCloseable {
 		return true;
 	}
 
+	/** Stop renewing a lock, and leave its entry in the store. */
+	void forsake(Holding holder) {
+		on(holder.name(), new Event.Forsake(holder));
+	}
+
 	boolean isClosed() {
 		return this.timer.isClosed();
 	}
@@ -517,6 +522,11 @@ final class LockLines implements AutoCloseable {
 	@Override
 	public void close() {
 		this.timer.close();
+		refuseWaiting();
+	}
+
+	/** Refuse the waiting callers, because the application is shutting down. */
+	void refuseWaiting() {
 		List<LockLine.Caller> waiting = new ArrayList<>();
 		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
 			waiting.addAll(line.waiting());

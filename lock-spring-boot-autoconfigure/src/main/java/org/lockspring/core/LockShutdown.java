@@ -16,8 +16,9 @@ import org.springframework.context.event.ContextClosedEvent;
  * Ends the leases of a template before the connections that they need are closed. First
  * it refuses new requests and waits for the critical sections that still run, and for the
  * callers that already wait for a lock. When the grace period has elapsed, every lease
- * that is still held counts as lost, so that no fenced transaction under it can commit,
- * and its lock is released.
+ * that is still held counts as lost, so that no fenced transaction under it can commit.
+ * Its code may still run, so its entry stays in the store until the ttl expires, or on
+ * ZooKeeper until the session ends.
  * <p>
  * Stops later than web servers and task executors, which run the critical sections, and
  * earlier than connection factories. The grace period begins when the application context

@@ -289,11 +289,12 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	/**
 	 * End the leases that are still held, and grant no other, also not to critical
-	 * sections that hold one.
-	 * @return completes when the releases have been sent
+	 * sections that hold one. Their code still runs, so their entries are left to expire.
+	 * @return completes when the holders have been told
 	 */
 	CompletableFuture<Void> endLeases() {
 		this.sections.end();
+		this.engine.lines().refuseWaiting();
 		return CompletableFuture.allOf(this.engine.lines()
 			.holders()
 			.stream()
@@ -301,11 +302,12 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			.toArray(CompletableFuture<?>[]::new));
 	}
 
-	private static void end(LockLines.Holding holder) {
+	private void end(LockLines.Holding holder) {
 		LockLostException lost = new LockLostException(
-				("Lock %s was lost: the application stopped before the critical section ended. Let it "
-						+ "end earlier, or extend spring.lifecycle.timeout-per-shutdown-phase")
+				("Lock %s was lost: the application stopped before the critical section ended. Its entry "
+						+ "stays until its ttl expires. Let the section end earlier, or extend spring.lifecycle.timeout-per-shutdown-phase")
 					.formatted(holder.request().description()));
+		this.engine.lines().forsake(holder);
 		holder.lose(lost);
 		logger.warn(lost.getMessage());
 	}

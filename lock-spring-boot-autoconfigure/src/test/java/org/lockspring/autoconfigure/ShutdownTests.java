@@ -59,12 +59,13 @@ class ShutdownTests {
 
 	@Test
 	@Tag("slow")
-	void lockOfAJobThatDoesNotEndIsReleasedWhenTheGracePeriodHasElapsed() {
+	void lockOfAJobThatDoesNotEndIsLeftToItsTtl() {
 		try (TestJvm program = start("executor", "lettuce", Duration.ofSeconds(3))) {
 			program.awaitOutput("IN BODY");
 			end(program);
 			assertThat(program.output()).contains("was lost: the application stopped");
-			assertThat(locks()).isEmpty();
+			assertThat(locks()).singleElement()
+				.satisfies((name) -> assertThat((Long) this.server.command("PTTL", name)).isPositive());
 			// The phase of the executor, and no other
 			assertThat(program.output().lines().filter((line) -> line.contains("still running after timeout")))
 				.hasSize(1);

@@ -104,24 +104,18 @@ class LockShutdownTests {
 
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
-	void leaseThatOutlivesTheGracePeriodIsLostAndItsLockReleased(LockMode mode) {
+	void leaseThatOutlivesTheGracePeriodIsLostAndItsEntryLeftToItsTtl(LockMode mode) {
 		LockRequest request = LockRequest.of("k").withMode(mode);
 		LockShutdown shutdown = new LockShutdown(this.template, Duration.ofMillis(50));
 		shutdown.start();
 		AtomicReference<Boolean> validAfterwards = new AtomicReference<>();
 		ThrowingCallable criticalSection = () -> this.template.execute(request, (lease) -> {
 			CompletableFuture<Void> stopped = new CompletableFuture<>();
-			long start = System.nanoTime();
+
 			shutdown.stop(() -> stopped.complete(null));
 			stopped.join();
 			validAfterwards.set(lease.isValid());
-			// The shutdown waits for two seconds for the releases, and not longer
-			boolean inTime = System.nanoTime() - start < Duration.ofSeconds(2).toNanos();
-			await().pollDelay(Duration.ZERO).until(() -> {
-				boolean free = isFree(mode);
-				assertThat(free || !inTime).isTrue();
-				return free;
-			});
+			assertThat(isFree(mode)).isFalse();
 			assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> this.template.acquire("other"))
 				.withMessageContaining("shutting down");
 			return null;
@@ -134,9 +128,28 @@ class LockShutdownTests {
 			assertThatNoException().isThrownBy(criticalSection);
 		}
 		assertThat(validAfterwards).hasValue(false);
-		assertThat(this.backend.released).hasSize(1);
+		assertThat(this.backend.released).isEmpty();
 		shutdown.start();
 		this.template.acquire("other").close();
+	}
+
+	@Test
+	void callerThatWaitsBehindSuchALeaseIsRefused() {
+		LockShutdown shutdown = new LockShutdown(this.template, Duration.ofMillis(50));
+		shutdown.start();
+		LockLease running = this.template.acquireDetached(LockRequest.of("k"));
+		CompletableFuture<Boolean> waiter = CompletableFuture.supplyAsync(
+				() -> this.template.execute(LockRequest.of("k").withWaitTime(Duration.ofHours(1)), (lease) -> true));
+		await().until(() -> this.template.locks().size() == 2);
+
+		shutdown.stop(() -> {
+		});
+
+		assertThat(waiter).failsWithin(Duration.ofSeconds(20))
+			.withThrowableThat()
+			.withCauseInstanceOf(LockUnavailableException.class);
+		await().until(() -> !running.isValid());
+		assertThat(isFree(LockMode.EFFICIENCY)).isFalse();
 	}
 
 	@Test
