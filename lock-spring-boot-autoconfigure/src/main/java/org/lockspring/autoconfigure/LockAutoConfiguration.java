@@ -64,8 +64,9 @@ import reactor.core.publisher.Flux;
 		"org.springframework.cloud.zookeeper.ZookeeperAutoConfiguration" })
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
-		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LockRunConfiguration.class,
-		LockMistakeConfiguration.class, DeprecatedPropertiesConfiguration.class, LockBeanAliases.class })
+		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LocalTransactionConfiguration.class,
+		LockRunConfiguration.class, LockMistakeConfiguration.class, DeprecatedPropertiesConfiguration.class,
+		LockBeanAliases.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

@@ -23,6 +23,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.SectionRequest.Use;
 import org.lockspring.internal.FailureListener;
+import org.lockspring.internal.LocalTransactions;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -47,6 +48,8 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	/** {@code null} if no lock belongs to a transaction. */
 	private final @Nullable TransactionSections transactions;
+
+	private final @Nullable LocalTransactions local;
 
 	/**
 	 * Create a template with one store for both modes, as far as it supports them.
@@ -90,6 +93,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		this.engine = new LockEngine(lines, scheduler, settings, List.copyOf(participants), losses, new UnusedTokens());
 		this.sections = new Sections(this.engine);
 		this.held = new HeldLocks(backends, settings);
+		this.local = this.engine.participants(LocalTransactions.class).findFirst().orElse(null);
 		this.transactions = (backends.transactions() != null)
 				? new TransactionSections(backends.transactions(), settings, participants) : null;
 	}
@@ -121,9 +125,11 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 					&& requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
 				return executeInTransaction(inTransactions, requests, callback);
 			}
+			LockCallback<T, E> work = (this.local != null && LocalCallback.isNeeded(requests))
+					? new LocalCallback<>(this.local, callback) : callback;
 			LockedSection section = open(requests, callback);
 			section.use();
-			T result = section.call(callback);
+			T result = section.call(work);
 			section.leave(null);
 			return result;
 		}

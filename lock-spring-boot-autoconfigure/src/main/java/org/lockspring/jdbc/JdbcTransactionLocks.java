@@ -119,7 +119,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * If the database refuses the lock because the transaction's snapshot is too old, or
 	 * because of a deadlock, the transaction begins again. The critical section has not
 	 * run yet. A transaction that was open before cannot begin again, so its caller
-	 * receives the exception.
+	 * receives the exception. Without any lock, only the transaction runs.
 	 * @throws InvalidLockDefinitionException if the open transaction is read-only, or
 	 * uses another data source
 	 * @throws LockUnavailableException if the database does not execute the statement,
@@ -130,6 +130,9 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	@Override
 	public <T extends @Nullable Object> T execute(@Nullable Call call, SortedMap<String, LockRequest> locks,
 			Section<T> section) throws Throwable {
+		if (locks.isEmpty()) {
+			return this.transactions.run(call, List::of, section);
+		}
 		locks.values().forEach(this::validate);
 		this.housekeeping.begin();
 		Database database = (!this.databases.isRouting() || this.databases.hasRoute()) ? this.databases.current()

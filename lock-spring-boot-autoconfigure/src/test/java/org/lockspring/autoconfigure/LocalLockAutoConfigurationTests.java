@@ -59,7 +59,8 @@ class LocalLockAutoConfigurationTests {
 					context.getBean(LockTemplate.class).execute("key", (lease) -> assertThat(lease.isValid()).isTrue());
 				});
 		}
-		assertThat(Instance.warnings(output)).hasSize(6)
+		// With 'transaction', the method without @Transactional gets a transaction
+		assertThat(Instance.warnings(output)).hasSize(5)
 			.filteredOn((line) -> !line.contains("Accounts#count has mode = CORRECTNESS"))
 			.hasSize(3)
 			.allMatch((line) -> line.contains("lock.enabled is false"));
