@@ -7,9 +7,12 @@ import javax.sql.DataSource;
 
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.MistakeListener;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -50,6 +53,20 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 	ModeConflictCheck distributedLockModeConflictCheck(LockBackends backends,
 			ObjectProvider<LockDefinitionValidator> definitions, Intentions intentions, LockMistakes mistakes) {
 		return new ModeConflictCheck(backends, definitions, intentions, mistakes);
+	}
+
+	@Bean
+	EngineMistakes distributedLockEngineMistakes(LockMistakes mistakes) {
+		return new EngineMistakes(mistakes);
+	}
+
+	record EngineMistakes(LockMistakes mistakes) implements LeaseParticipant, MistakeListener, AopInfrastructureBean {
+
+		@Override
+		public void report(String subject, String problem, String remedy) {
+			this.mistakes.report(subject, problem, remedy);
+		}
+
 	}
 
 	@Configuration(proxyBeanMethods = false)

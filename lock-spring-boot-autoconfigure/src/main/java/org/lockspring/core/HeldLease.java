@@ -21,13 +21,14 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.OccupiedLease;
 
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; this class tells the application. Calls that enter the lock again share
  * the lease. The last one to leave releases the lock.
  */
-final class HeldLease implements ManagedLease, LockLines.Holding {
+final class HeldLease implements ManagedLease, OccupiedLease, LockLines.Holding {
 
 	private static final Log logger = LogFactory.getLog(HeldLease.class);
 
@@ -78,6 +79,8 @@ final class HeldLease implements ManagedLease, LockLines.Holding {
 
 	/** {@code null} unless a loss interrupts the critical sections. */
 	private final @Nullable SectionThreads threads;
+
+	private final Turns turns = new Turns();
 
 	private final ReentrantLock extending = new ReentrantLock();
 
@@ -344,15 +347,27 @@ final class HeldLease implements ManagedLease, LockLines.Holding {
 	/** Bind the lease to this thread until the critical section ends. */
 	CurrentLock.Scope beginSection() {
 		CurrentLock.Scope binding = CurrentLock.bind(this);
+		Turns.Presence presence = this.turns.enter(true);
 		SectionThreads interrupted = this.threads;
-		if (interrupted == null) {
-			return binding;
+		if (interrupted != null) {
+			interrupted.begin();
 		}
-		interrupted.begin();
 		return () -> {
 			binding.close();
-			interrupted.end();
+			presence.close();
+			if (interrupted != null) {
+				interrupted.end();
+			}
 		};
+	}
+
+	@Override
+	public Runnable occupy() {
+		return this.turns.enter(true)::close;
+	}
+
+	Turns turns() {
+		return this.turns;
 	}
 
 	/** Note that code of the application runs under the lease. */

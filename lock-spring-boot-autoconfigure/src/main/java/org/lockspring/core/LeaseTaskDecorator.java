@@ -14,7 +14,12 @@ import org.springframework.core.task.TaskDecorator;
  * Runs a task under the leases of the thread that submits it, for example an
  * {@code @Async} method. Its transactions are fenced, and the locks are held until it has
  * ended, even if the submitting method returns earlier. Tasks under one lease do not
- * exclude each other.
+ * exclude each other, unless they request the same lock themselves.
+ * <p>
+ * Such a request waits until the submitter and other such tasks have left the lock. They
+ * may be waiting for the task in turn, so it also goes on, with a WARN, if they block on
+ * a future. It goes on as a mistake ({@code lock.on-mistake}) if they are idle for one
+ * second, or work for longer than that and the request's wait time.
  * <p>
  * Set it on an executor, and not on a scheduler: only the first run of a task has the
  * leases. A task that is rejected or discarded keeps its locks until it is
@@ -67,6 +72,8 @@ public final class LeaseTaskDecorator implements TaskDecorator {
 		Collections.reverse(outermostFirst);
 		try (NestedScopes scopes = new NestedScopes()) {
 			scopes.open(outermostFirst, CurrentLock::attach);
+			scopes.open(outermostFirst.stream().filter(HeldLease.class::isInstance).map(HeldLease.class::cast).toList(),
+					(lease) -> lease.turns().enter(false));
 			task.run();
 		}
 	}

@@ -26,12 +26,15 @@ final class Sections {
 
 	private final LockEngine engine;
 
+	private final TaskLocks tasks;
+
 	private volatile boolean granting = true;
 
 	private volatile boolean ended;
 
 	Sections(LockEngine engine) {
 		this.engine = engine;
+		this.tasks = new TaskLocks(engine);
 	}
 
 	LockEngine engine() {
@@ -68,6 +71,7 @@ final class Sections {
 		}
 		HeldLease held = find(bound, false);
 		if (held != null) {
+			this.tasks.beforeReentry(request, held);
 			return reenter(request, held);
 		}
 		for (LeaseParticipant participant : this.engine.participants()) {

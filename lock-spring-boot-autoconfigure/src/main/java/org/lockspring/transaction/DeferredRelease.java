@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -124,6 +125,7 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 	}
 
 	private void unregister(TransactionLease completed) {
+		completed.vacate.run();
 		this.threads.computeIfPresent(completed.thread, (thread, keys) -> {
 			keys.computeIfPresent(completed.lease.key(), (key, present) -> without(present, completed));
 			return keys.isEmpty() ? null : keys;
@@ -166,8 +168,12 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 		private final String transaction = String
 			.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
 
+		private final Runnable vacate;
+
 		TransactionLease(ManagedLease lease) {
 			this.lease = lease;
+			this.vacate = (lease instanceof OccupiedLease shared) ? shared.occupy() : () -> {
+			};
 		}
 
 	}
