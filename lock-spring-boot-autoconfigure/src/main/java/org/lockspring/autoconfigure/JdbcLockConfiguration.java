@@ -4,9 +4,11 @@ import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
+import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
@@ -46,11 +48,12 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 	@DependsOnDatabaseInitialization
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
-			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables) {
+			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables,
+			ObjectProvider<CallerContext> contexts) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
 		LockPools derived = new LockPools(new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()),
-				jdbc.timeout());
+				jdbc.timeout(), contexts);
 		return (marked != null)
 				? new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout())
 				: new JdbcLockBackend(dataSource.getObject(), tables, derived, jdbc.retention(), jdbc.timeout());

@@ -1,6 +1,10 @@
 package org.lockspring.autoconfigure;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
@@ -10,12 +14,18 @@ import com.zaxxer.hikari.HikariDataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.backend.CallerContext;
 import org.lockspring.jdbc.FencedDataSource;
+
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Gives the locks a small connection pool of their own, derived from the application's
@@ -24,8 +34,10 @@ import org.springframework.util.ClassUtils;
  *
  * @param metadata provides the size of a pool
  * @param timeout how long to wait for a connection
+ * @param contexts may keep an idle connection of the application's pool
  */
-record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout) implements UnaryOperator<DataSource> {
+record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
+		ObjectProvider<CallerContext> contexts) implements UnaryOperator<DataSource> {
 
 	private static final Log logger = LogFactory.getLog(LockPools.class);
 
@@ -44,6 +56,7 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout) impl
 		if (pool.equals(application)
 				&& !(application instanceof AbstractDriverBasedDataSource || application instanceof EmbeddedDatabase)) {
 			checkSharedPool(application);
+			return new SharedPool(application, this.contexts);
 		}
 		return pool;
 	}
@@ -111,6 +124,28 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout) impl
 			// No isolation level: behind a proxy, it would stay on the application's
 			// sessions
 			return pool;
+		}
+
+	}
+
+	/** The application's pool. Requests that keep an idle connection could exhaust it. */
+	private static final class SharedPool extends DelegatingDataSource {
+
+		private final Supplier<List<CallerContext>> contexts;
+
+		SharedPool(DataSource application, ObjectProvider<CallerContext> contexts) {
+			super(application);
+			this.contexts = SingletonSupplier.of(() -> contexts.stream().toList());
+		}
+
+		@Override
+		public Connection getConnection() throws SQLException {
+			// Other threads, such as those of renewals, must not wait for the bean
+			// factory
+			if (!TransactionSynchronizationManager.getResourceMap().isEmpty()) {
+				this.contexts.get().forEach(CallerContext::returnConnection);
+			}
+			return super.getConnection();
 		}
 
 	}

@@ -1,5 +1,7 @@
 package org.lockspring.databases;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -97,6 +99,26 @@ class OpenInViewQueueTests extends DatabaseFixture {
 				assertThat(context.getBean(LockRuns.class).findLast("daily:" + key)).isPresent();
 			});
 		});
+	}
+
+	@Test
+	void releaseOnASharedPoolNeedsNoSecondConnection() throws SQLException {
+		start("jdbc"); // creates the tables
+		HikariDataSource pool = Instance.sharedPool(this.database, 2);
+		pool.setConnectionTimeout(Callers.PATIENCE.dividedBy(2).toMillis());
+		try (Connection otherRequest = pool.getConnection()) {
+			application(pool).withPropertyValues("lock.correctness.backend=jdbc").run((context) -> {
+				String key = newKey();
+				inView(context, (entities) -> {
+					context.getBean(Methods.class).now(key, Methods.NOTHING);
+					assertThat(this.observer.queryForList(
+							"SELECT name FROM lock_entry WHERE name LIKE ? "
+									+ "AND expires_at > EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000",
+							"%{" + key + "}"))
+						.isEmpty();
+				});
+			});
+		}
 	}
 
 	private static ApplicationContextRunner application(HikariDataSource pool) {
