@@ -10,12 +10,13 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.EarlyRefresh;
 
 /**
  * The lease of a lock that belongs to a transaction. Nothing can end it before the
  * transaction does.
  */
-final class TransactionLease implements TrackedLease {
+final class TransactionLease implements TrackedLease, EarlyRefresh.Carrier {
 
 	/** No lease of a store lasts longer. */
 	private static final Duration LONGEST = Duration.ofDays(365);
@@ -26,13 +27,16 @@ final class TransactionLease implements TrackedLease {
 
 	private final FencingToken token;
 
+	private final @Nullable EarlyRefresh earlyRefresh;
+
 	private final Thread thread = Thread.currentThread();
 
 	private final AtomicLong commits = new AtomicLong();
 
 	private volatile boolean ended;
 
-	TransactionLease(LockRequest request, String name, FencingToken token) {
+	TransactionLease(LockRequest request, String name, FencingToken token, @Nullable EarlyRefresh earlyRefresh) {
+		this.earlyRefresh = earlyRefresh;
 		this.request = request;
 		this.name = name;
 		this.token = token;
@@ -107,6 +111,11 @@ final class TransactionLease implements TrackedLease {
 	@Override
 	public long commits() {
 		return this.commits.get();
+	}
+
+	@Override
+	public @Nullable EarlyRefresh earlyRefresh() {
+		return this.earlyRefresh;
 	}
 
 	void end() {

@@ -23,6 +23,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.EarlyRefresh;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew
@@ -105,16 +106,21 @@ final class TransactionSections {
 		List<TransactionLease> leases = new ArrayList<>();
 		LeaseEvent end = LeaseEvent.RELEASED;
 		Waiting caller = new Waiting(requests.values());
+		EarlyRefresh early = earlyRefresh(requests);
 		this.waiting.add(caller);
 		try {
-			return this.locks.execute((callback instanceof MethodCallback<T, E> call)
-					? new TransactionLocks.Call(call.method(), call.type()) : null, requests, (tokens) -> {
+			return this.locks.execute(
+					(callback instanceof MethodCallback<T, E> call)
+							? new TransactionLocks.Call(call.method(), call.type()) : null,
+					requests, new Section<T>(early, (tokens) -> {
 						this.waiting.remove(caller);
 						acquired.set(true);
 						begun.run();
 						observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
-						return run(requests, tokens, leases, callback);
-					});
+						requests.forEach((name, request) -> leases
+							.add(new TransactionLease(request, name, tokens.get(leases.size()), early)));
+						return run(leases, callback);
+					}));
 		}
 		catch (Throwable ex) {
 			end = outcome(ex, acquired.get());
@@ -138,10 +144,21 @@ final class TransactionSections {
 		return Thread.currentThread().isInterrupted() ? LeaseEvent.INTERRUPTED : LeaseEvent.BUSY;
 	}
 
-	private <T extends @Nullable Object, E extends Throwable> T run(SortedMap<String, LockRequest> requests,
-			List<FencingToken> tokens, List<TransactionLease> leases, LockCallback<T, E> callback) throws E {
+	private @Nullable EarlyRefresh earlyRefresh(SortedMap<String, LockRequest> requests) {
+		List<? extends LeaseParticipant> readers = this.participants.stream()
+			.filter((participant) -> participant instanceof EarlyRefresh.Participant && participant.keepsData())
+			.toList();
+		return readers.isEmpty() ? null : new EarlyRefresh(() -> {
+			LockLease wanted = new NoLease(Objects.requireNonNull(requests.get(requests.firstKey())));
+			for (LeaseParticipant reader : readers) {
+				reader.locked(wanted);
+				reader.leaving(wanted);
+			}
+		});
+	}
 
-		requests.forEach((name, request) -> leases.add(new TransactionLease(request, name, tokens.get(leases.size()))));
+	private <T extends @Nullable Object, E extends Throwable> T run(List<TransactionLease> leases,
+			LockCallback<T, E> callback) throws E {
 		List<CurrentLock.Scope> scopes = leases.stream().map(CurrentLock::bind).toList();
 		try {
 			this.participants.forEach((participant) -> leases.forEach(participant::locked));
@@ -152,6 +169,16 @@ final class TransactionSections {
 			scopes.forEach(CurrentLock.Scope::close);
 			this.participants.forEach((participant) -> leases.forEach(participant::leaving));
 		}
+	}
+
+	private record Section<T extends @Nullable Object>(@Nullable EarlyRefresh earlyRefresh,
+			TransactionLocks.Section<T> work) implements TransactionLocks.Section<T>, EarlyRefresh.Carrier {
+
+		@Override
+		public T run(List<FencingToken> tokens) throws Throwable {
+			return this.work.run(tokens);
+		}
+
 	}
 
 	private static final class Waiting {

@@ -19,8 +19,10 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
+import org.lockspring.internal.EarlyRefresh;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
@@ -139,7 +141,8 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 				: this.unrouted;
 		RowAcquisition acquisition = new RowAcquisition(locks, this.dataSource, this::rows, database.rows(),
 				database.queues(), this.transactions::returnConnections);
-		return acquisition.run(() -> this.transactions.run(call, acquisition::lock, section));
+		return acquisition.run(EarlyRefresh.of(section).orElse(null),
+				() -> this.transactions.run(call, acquisition::lock, section));
 	}
 
 	/**

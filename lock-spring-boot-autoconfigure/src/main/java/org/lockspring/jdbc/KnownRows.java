@@ -3,6 +3,8 @@ package org.lockspring.jdbc;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
@@ -13,6 +15,7 @@ import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlTrait;
+
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
 
@@ -103,6 +106,19 @@ final class KnownRows {
 			}
 		}
 		add(name);
+	}
+
+	/**
+	 * Return the tokens of the last holders that have committed, or zero. The thread must
+	 * have no connection.
+	 */
+	Map<String, Long> tokens(Collection<String> names) {
+		return this.shared.call((session) -> names.stream()
+			.collect(Collectors.toMap(Function.identity(),
+					(name) -> session.query(FIND, Map.of("name", new SqlKey(name)))
+						.stream()
+						.mapToLong((row) -> row.number(0))
+						.sum())));
 	}
 
 	void deleteOld(Duration retention) {

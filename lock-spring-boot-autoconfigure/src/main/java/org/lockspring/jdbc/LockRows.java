@@ -148,6 +148,10 @@ final class LockRows {
 		return !this.dialect.has(SqlTrait.ABORTS_ON_ERROR);
 	}
 
+	boolean takesSnapshotAtFirstRead() {
+		return this.dialect.has(SqlTrait.SNAPSHOT_AT_FIRST_READ);
+	}
+
 	boolean locksGaps() {
 		return this.dialect.has(SqlTrait.LOCKS_GAPS);
 	}

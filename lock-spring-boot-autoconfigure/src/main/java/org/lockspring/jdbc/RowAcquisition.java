@@ -3,11 +3,14 @@ package org.lockspring.jdbc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
@@ -17,7 +20,9 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.EarlyRefresh;
 import org.lockspring.jdbc.NotLockedException.Kind;
+
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -53,6 +58,10 @@ final class RowAcquisition {
 
 	private int conflicts;
 
+	/** Receives the tokens of the previous holders. */
+	private Consumer<Map<String, Long>> predecessors = (tokens) -> {
+	};
+
 	/** The lock of the latest statement. */
 	private String name;
 
@@ -73,9 +82,11 @@ final class RowAcquisition {
 
 	/**
 	 * Acquire the locks, and run the critical section.
+	 * @param early the refresh of the caller's data; {@code null} if it keeps none
 	 * @param transaction calls {@link #lock} and the critical section in a transaction
 	 */
-	<T extends @Nullable Object> T run(CurrentLock.Callback<T, Throwable> transaction) throws Throwable {
+	<T extends @Nullable Object> T run(@Nullable EarlyRefresh early, CurrentLock.Callback<T, Throwable> transaction)
+			throws Throwable {
 		try {
 			if (this.locks.size() == 1) {
 				queue(this.name);
@@ -84,6 +95,9 @@ final class RowAcquisition {
 				this.locks.keySet().stream().filter(this.queues::isWanted).findFirst().ifPresent(this::queue);
 			}
 			createRows();
+			if (early != null) {
+				refresh(early);
+			}
 			while (true) {
 				try {
 					return transaction.run();
@@ -133,6 +147,22 @@ final class RowAcquisition {
 					!this.queuing || TransactionSynchronizationManager.isSynchronizationActive()
 							|| !TransactionSynchronizationManager.getResourceMap().isEmpty()
 							|| CurrentLock.leases().stream().findAny().isPresent());
+		}
+	}
+
+	/** Refresh before the transaction, unless another holder is sure to come first. */
+	private void refresh(EarlyRefresh early) {
+		try {
+			if (this.queuing && !this.ticket.follows(this.name) && this.rows.get().takesSnapshotAtFirstRead()
+					&& this.returnConnections.getAsBoolean()) {
+				Map<String, Long> before = this.known.tokens(this.locks.keySet());
+				if (early.run()) {
+					this.predecessors = (tokens) -> early.setCurrent(tokens.equals(before));
+				}
+			}
+		}
+		catch (DataAccessException ex) {
+			// The transaction reports what is wrong with the database
 		}
 	}
 
@@ -204,6 +234,8 @@ final class RowAcquisition {
 			}
 		}
 		this.ticket.leave();
+		this.predecessors
+			.accept(locked.stream().collect(Collectors.toMap(LockRows.Locked::name, LockRows.Locked::token)));
 		for (LockRows.Locked row : locked) {
 			this.name = row.name();
 			long token = table.token(row, joined, checked);

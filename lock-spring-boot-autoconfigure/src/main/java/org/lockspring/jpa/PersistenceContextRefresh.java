@@ -21,6 +21,8 @@ import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.EarlyRefresh;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.Ordered;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -50,8 +52,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * @since 0.1.0
  */
-public final class PersistenceContextRefresh
-		implements LeaseParticipant, TransactionExecutionListener, Ordered, AopInfrastructureBean {
+public final class PersistenceContextRefresh implements LeaseParticipant, TransactionExecutionListener,
+		EarlyRefresh.Participant, Ordered, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(PersistenceContextRefresh.class);
 
@@ -151,7 +153,7 @@ public final class PersistenceContextRefresh
 
 	private void enter(EventSource session, LockLease lease) {
 		this.cache.begin(session, lease);
-		if (this.refresh) {
+		if (this.refresh && EarlyRefresh.of(lease).filter(EarlyRefresh::isCurrent).isEmpty()) {
 			entities(session, lease).refresh();
 		}
 		returnConnection(session);

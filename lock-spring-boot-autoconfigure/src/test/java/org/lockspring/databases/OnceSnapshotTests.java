@@ -6,7 +6,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -92,6 +94,28 @@ class OnceSnapshotTests {
 
 			caller.assertSucceeds();
 			assertThat(instance.balance(1)).isEqualTo(2);
+		}
+
+		@ParameterizedTest
+		@CsvSource({ "jdbc, @daily", "jdbc, forever", "transaction, @daily", "transaction, forever" })
+		void noneOfManyConcurrentJobsIsRefused(String backend, String once) {
+			Instance instance = instance(backend);
+			Methods methods = instance.methods();
+			List<String> keys = List.of(newKey(), newKey(), newKey(), newKey());
+			BiConsumer<String, Runnable> job = once.equals("forever") ? methods::once : methods::daily;
+
+			IntStream.range(0, 6)
+				.mapToObj((seed) -> this.callers.start(() -> new Random(seed).ints(20, 0, 4).forEach((from) -> {
+					int to = (from + 1 + seed % 3) % 4;
+					job.accept(newKey(), () -> methods.waitingForBoth(keys.get(from), keys.get(to), () -> {
+						instance.increment(from + 1);
+						instance.increment(to + 1);
+					}));
+				})))
+				.toList()
+				.forEach(Caller::assertSucceeds);
+
+			assertThat(IntStream.rangeClosed(1, 4).map(instance::balance).sum()).isEqualTo(240);
 		}
 
 		@ParameterizedTest
