@@ -356,6 +356,22 @@
 			<artifactId>spring-batch-core</artifactId>
 			<scope>test</scope>
 		</dependency>
+		<dependency>
+			<groupId>org.springframework.security</groupId>
+			<artifactId>spring-security-config</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.hibernate.validator</groupId>
+			<artifactId>hibernate-validator</artifactId>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>com.baomidou</groupId>
+			<artifactId>dynamic-datasource-spring</artifactId>
+			<version>${dynamic-datasource.version}</version>
+			<scope>test</scope>
+		</dependency>
 	</dependencies>
 
 	<build>

@@ -92,7 +92,8 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.data.redis..", "io.lettuce..", "redis.clients.."), Set.of("redis")),
 			Map.entry(List.of("org.springframework.data.mongodb..", "com.mongodb..", "org.bson.."), Set.of("mongodb")),
 			Map.entry(List.of("org.springframework.r2dbc..", "io.r2dbc.."), Set.of("r2dbc")),
-			Map.entry(List.of("org.springframework.jdbc..", "javax.sql..", "java.sql.."), Set.of("jdbc")),
+			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc")),
+			Map.entry(List.of("java.sql.."), Set.of("jdbc", "jpa")),
 			Map.entry(List.of("org.springframework.transaction.."),
 					Set.of("transaction", STATE, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
@@ -330,7 +331,7 @@ class ArchitectureTests {
 			if (entrance.equals("transaction")) {
 				below.add(STATE);
 			}
-			if (entrance.equals("jpa")) {
+			if (entrance.equals("jpa") || entrance.equals("annotation")) {
 				below.add("backend"); // it takes part in the transactions that a backend
 										// begins
 			}

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;
 
+import org.aopalliance.intercept.MethodInvocation;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
@@ -11,6 +12,7 @@ import org.aspectj.lang.annotation.Pointcut;
 import org.aspectj.lang.reflect.MethodSignature;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 
 /**
@@ -93,7 +95,7 @@ public class DistributedLockAspect {
 					+ " was woven with DistributedLockAspect, but no application context has configured it. "
 					+ "Set lock.annotation.mode=aspectj, and do not call the method before the context is started");
 		}
-		return interceptor.invoke(new ReflectiveMethodInvocation(this, joinPoint.getTarget(), method,
+		MethodInvocation invocation = new ReflectiveMethodInvocation(this, joinPoint.getTarget(), method,
 				joinPoint.getArgs(), method.getDeclaringClass(), List.of()) {
 
 			@Override
@@ -101,7 +103,9 @@ public class DistributedLockAspect {
 				return joinPoint.proceed();
 			}
 
-		});
+		};
+		interceptor.innerAdvice().checkWoven(interceptor.methods().of(invocation));
+		return interceptor.invoke(invocation);
 	}
 
 	/** Let the aspect acquire its locks with the beans of an application context. */

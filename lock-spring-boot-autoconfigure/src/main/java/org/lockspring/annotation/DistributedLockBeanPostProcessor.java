@@ -6,10 +6,12 @@ import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockSettings;
+
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ProxyFactory;
@@ -25,8 +27,10 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Creates a proxy around each bean with {@link DistributedLock} methods. If the bean has
- * a proxy already, the lock is added to it as the outermost advice, outside of
- * transactions in particular.
+ * a proxy already, the lock is added to it outside of transactions and aspects. Only
+ * Spring Security precedes it, unless other advice precedes that in turn. A transaction
+ * that the library begins starts where {@code @Transactional} starts it, or else behind
+ * all advice.
  * <p>
  * The {@linkplain #setOrder order} is that of this post-processor, not of an advisor: a
  * post-processor with a larger number is applied later, and its advice lies further
@@ -116,7 +120,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	 */
 	@Override
 	public Object getEarlyBeanReference(Object bean, String beanName) {
-		Object reference = super.postProcessAfterInitialization(bean, beanName);
+		Object reference = lock(bean, beanName);
 		if (isLocked(reference)) {
 			this.earlyReferences.put(beanName, reference);
 		}
@@ -130,15 +134,25 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		if (early != null && AopProxyUtils.getSingletonTarget(early) == bean) {
 			return bean;
 		}
-		Object processed = super.postProcessAfterInitialization(bean, beanName);
+		Object processed = lock(bean, beanName);
 		if (isLocked(processed)) {
 			this.advisedBeans.add(beanName);
 		}
 		return processed;
 	}
 
-	private boolean isLocked(Object bean) {
-		return this.advisor != null && bean instanceof Advised advised && advised.indexOf(this.advisor) >= 0;
+	private Object lock(Object bean, String beanName) {
+		Object processed = super.postProcessAfterInitialization(bean, beanName);
+		if (this.advisor != null && processed instanceof Advised proxy && !proxy.isFrozen()
+				&& proxy.indexOf(this.advisor) >= 0) {
+			AdviceChain.arrange(proxy, this.advisor, this.interceptor);
+		}
+		return processed;
+	}
+
+	private static boolean isLocked(Object bean) {
+		return bean instanceof Advised advised && Stream.of(advised.getAdvisors())
+			.anyMatch((advisor) -> advisor.getAdvice() instanceof LockInterceptor);
 	}
 
 	@Override

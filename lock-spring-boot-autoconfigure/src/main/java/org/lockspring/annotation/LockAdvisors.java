@@ -6,10 +6,13 @@ import java.util.List;
 import java.util.Set;
 
 import org.aopalliance.aop.Advice;
+
 import org.springframework.aop.Advisor;
+import org.springframework.aop.IntroductionAdvisor;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 
 /**
  * The other advisors of a proxy with locks.
@@ -44,6 +47,17 @@ final class LockAdvisors {
 	/** Return whether an advice begins the transaction that a method declares. */
 	static boolean isTransactional(Advice advice) {
 		return isInstance(advice, TRANSACTION_ADVICE);
+	}
+
+	/** Return whether an advice belongs to Spring Security, which is optional. */
+	static boolean isAuthorizing(Advice advice) {
+		return advice.getClass().getName().startsWith("org.springframework.security.");
+	}
+
+	/** Return whether an advisor runs code of its own around a method. */
+	static boolean surrounds(Advisor advisor, LockedMethod method) {
+		return !(advisor instanceof Position || advisor instanceof IntroductionAdvisor
+				|| advisor.getAdvice() instanceof ExposeInvocationInterceptor) && appliesTo(advisor, method);
 	}
 
 	/** Return whether an advice is that of {@code @Retryable}. */

@@ -54,7 +54,7 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * @since 0.1.0
  */
-@Import(RetryPostProcessor.class)
+@Import({ RetryPostProcessor.class, LastAdvicePostProcessor.class })
 public final class LockDefinitionValidator implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	/**
@@ -330,6 +330,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			for (LockedMethod method : methods) {
 				checkVisible(bean, method);
 				checkOrder(locked ? advisors : List.of(), method);
+				this.postProcessor.interceptor().innerAdvice().checkProxy(advisors, method);
 			}
 		}
 		else if (this.beanFactory.containsSingleton(TEST_OVERRIDES)) {

@@ -23,11 +23,13 @@ import org.lockspring.LockKeyException;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.core.ManagedLease;
+
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -267,6 +269,15 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 			.toList();
 	}
 
+	/**
+	 * Return whether the method or its class has an annotation of an optional library.
+	 */
+	boolean isAnnotatedWith(String annotation) {
+		return Stream.of(this.method, this.type)
+			.anyMatch((element) -> MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
+				.isPresent(annotation));
+	}
+
 	/** Return the check that a call has used the token of its leader or sender. */
 	Runnable watchToken(LockLease lease) {
 		return (lease instanceof ManagedLease managed) ? managed.watchToken(toString()) : () -> {
@@ -299,6 +310,12 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 			}
 		}
 		return false;
+	}
+
+	/** Return whether the work and its completion record share one transaction. */
+	boolean isOnceInTransaction() {
+		PlannedOnce once = isOnce() ? this.locks.get(0).once() : null;
+		return once != null && once.job() != null && once.job().repeatFailed();
 	}
 
 	/** Return the result of a call that does not run the method. */

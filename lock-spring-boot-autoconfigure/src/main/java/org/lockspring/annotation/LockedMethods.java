@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
@@ -66,6 +67,13 @@ final class LockedMethods {
 		MethodClassKey key = new MethodClassKey(method, targetClass);
 		LockedMethod known = this.cache.get(key); // never blocks, unlike computeIfAbsent
 		return (known != null) ? known : this.cache.computeIfAbsent(key, (absent) -> prepare(method, targetClass));
+	}
+
+	/** Return the method of a call, as {@link #get} does. */
+	LockedMethod of(MethodInvocation invocation) {
+		Object target = invocation.getThis();
+		return get(invocation.getMethod(),
+				(target != null) ? target.getClass() : invocation.getMethod().getDeclaringClass());
 	}
 
 	private LockedMethod prepare(Method method, Class<?> targetClass) {

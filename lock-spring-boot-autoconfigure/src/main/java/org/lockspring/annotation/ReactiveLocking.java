@@ -42,14 +42,17 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 	 * Return a publisher of the method's return type. Each subscription acquires the
 	 * locks, and calls the method when it holds them.
 	 */
-	Object invoke(LockedMethod method, MethodInvocation invocation) {
+	Object invoke(LockedMethod method, MethodInvocation invocation, MethodStart start) {
 		boolean coroutine = method.completion() == LockedMethod.Completion.COROUTINE;
-		// Spring expects these types in place of a suspending function's own
-		Class<?> type = !coroutine ? method.returnType() : method.returnsFlow() ? Flux.class : Mono.class;
-		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
-		Assert.state(adapter != null, () -> "No adapter for " + type);
-		Supplier<Flux<Object>> lock = () -> run(method, method.locks(invocation.getThis(), invocation.getArguments()),
-				() -> proceed(adapter, coroutine, invocation));
+		ReactiveAdapter adapter = adapter(method);
+		Supplier<Flux<Object>> lock = () -> {
+			List<PlannedLock> locks = method.locks(invocation.getThis(), invocation.getArguments());
+			return run(method, locks, () -> {
+				Runnable end = start.watch(PlannedLock.requests(locks));
+				Publisher<Object> work = proceed(adapter, coroutine, invocation);
+				return start.hasStarted() ? work : Flux.from(work).doOnTerminate(end);
+			});
+		};
 		Flux<Object> locked = method.senderLocks().isEmpty() ? Flux.defer(lock)
 				: Flux.defer(() -> this.senders.getObject()
 					.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()), () -> {
@@ -57,6 +60,25 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 						return lock.get().doOnComplete(check);
 					}));
 		return adapter.fromPublisher(adapter.isMultiValue() ? locked : locked.singleOrEmpty());
+	}
+
+	private static ReactiveAdapter adapter(LockedMethod method) {
+		// Spring expects these types in place of a suspending function's own
+		Class<?> type = (method.completion() != LockedMethod.Completion.COROUTINE) ? method.returnType()
+				: method.returnsFlow() ? Flux.class : Mono.class;
+		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(type);
+		Assert.state(adapter != null, () -> "No adapter for " + type);
+		return adapter;
+	}
+
+	/**
+	 * Let each subscription pass all advice anew. Spring Security continues the same
+	 * invocation for each one, so a second subscription would skip the lock behind it.
+	 */
+	static Object startOver(LockedMethod method, MethodInvocation invocation) {
+		ReactiveAdapter adapter = adapter(method);
+		Flux<Object> call = Flux.defer(() -> proceed(adapter, false, invocation));
+		return adapter.fromPublisher(adapter.isMultiValue() ? call : call.singleOrEmpty());
 	}
 
 	/** Return a result of {@code @Retryable} whose attempts share their leases. */

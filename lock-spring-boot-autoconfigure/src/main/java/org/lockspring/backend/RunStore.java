@@ -115,11 +115,22 @@ public interface RunStore {
 	@Nullable LockRun add(LockRun run);
 
 	/**
-	 * Update the end of a run that was {@linkplain #add added}, without waiting for the
-	 * database. If it does not answer, the run keeps the outcome that it was added with.
+	 * Update the end of a run that was {@linkplain #add added}. This may return before
+	 * the database has answered. If it does not answer, the run keeps the outcome that it
+	 * was added with.
 	 * @param run the run with its end
 	 */
 	void end(LockRun run);
+
+	/**
+	 * Forget a run that was {@linkplain #add added}, because advice has denied the call
+	 * before its method started. By default, the run {@linkplain #end ends} instead, and
+	 * keeps later callers out.
+	 * @param run the run with its end
+	 */
+	default void withdraw(LockRun run) {
+		end(run);
+	}
 
 	/**
 	 * Return the latest runs.

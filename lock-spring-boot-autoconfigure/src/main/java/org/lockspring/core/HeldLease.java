@@ -22,13 +22,14 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.OccupiedLease;
+import org.lockspring.internal.UsedLease;
 
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; this class tells the application. Calls that enter the lock again share
  * the lease. The last one to leave releases the lock.
  */
-final class HeldLease implements ManagedLease, OccupiedLease, LockLines.Holding {
+final class HeldLease implements ManagedLease, OccupiedLease, UsedLease, LockLines.Holding {
 
 	private static final Log logger = LogFactory.getLog(HeldLease.class);
 
@@ -62,9 +63,9 @@ final class HeldLease implements ManagedLease, OccupiedLease, LockLines.Holding 
 	private volatile boolean handedOut;
 
 	/**
-	 * Whether code of the application has run under the lease, so that minHold counts.
+	 * How often code of the application has run under the lease, so that minHold counts.
 	 */
-	private volatile boolean used;
+	private final AtomicLong uses = new AtomicLong();
 
 	private final AtomicLong tokenUses = new AtomicLong();
 
@@ -372,7 +373,12 @@ final class HeldLease implements ManagedLease, OccupiedLease, LockLines.Holding 
 
 	/** Note that code of the application runs under the lease. */
 	void use() {
-		this.used = true;
+		this.uses.incrementAndGet();
+	}
+
+	@Override
+	public void withdrawUse() {
+		this.uses.decrementAndGet();
 	}
 
 	/** Note the failure of the critical section. */
@@ -529,7 +535,7 @@ final class HeldLease implements ManagedLease, OccupiedLease, LockLines.Holding 
 			this.closed = true;
 			reportToken();
 			extended(null, null);
-			LockLines.Departure departure = this.engine.lines().leave(this, this.entry, this.used);
+			LockLines.Departure departure = this.engine.lines().leave(this, this.entry, this.uses.get() > 0);
 			if (departure.late()) {
 				lose(Ownership.HELD, Runnable::run);
 			}
@@ -551,7 +557,7 @@ final class HeldLease implements ManagedLease, OccupiedLease, LockLines.Holding 
 	}
 
 	private void reportToken() {
-		if (this.used && mode() == LockMode.CORRECTNESS && !this.loss.isDone() && this.tokenUses.get() == 0) {
+		if (this.uses.get() > 0 && mode() == LockMode.CORRECTNESS && !this.loss.isDone() && this.tokenUses.get() == 0) {
 			report(LeaseEvent.TOKEN_UNUSED);
 			this.engine.unusedTokens().report(this.request);
 		}

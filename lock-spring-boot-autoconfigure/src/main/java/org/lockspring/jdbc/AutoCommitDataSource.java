@@ -61,6 +61,11 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 		this.timeout = timeout;
 	}
 
+	/** Return an instance with the same settings for other connections. */
+	AutoCommitDataSource on(DataSource target) {
+		return new AutoCommitDataSource(target, this.timeout, this.tables);
+	}
+
 	/**
 	 * Run statements that share one connection.
 	 * @throws DataAccessException if there is no connection, or as the statements do

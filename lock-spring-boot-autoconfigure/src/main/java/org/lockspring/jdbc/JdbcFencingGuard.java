@@ -17,6 +17,7 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
@@ -188,6 +189,9 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 							+ "', which cannot claim a fencing token",
 					"Acquire the lock before that transaction begins, or remove readOnly = true");
 		}
+		if (!connected && postpone(resource, token) && !AutoCommitDataSource.hasRoute(this.dataSource)) {
+			return;
+		}
 		try {
 			// A second connection for each caller could exhaust the pool
 			if (connected && withConnection(Connection::getAutoCommit)) {
@@ -202,6 +206,18 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 					"The fencing guard cannot claim '%s' in its database: %s".formatted(resource, ex.getMessage()), ex,
 					true);
 		}
+	}
+
+	/** Claim again after advice that may choose another database. */
+	private boolean postpone(String resource, FencingToken token) {
+		return PendingAdvice.isPresent() && Routing.isPossible(this.dataSource)
+				&& PendingAdvice.postpone(List.of(this, resource), () -> {
+					// A transaction of the advice has claimed when it began, or cannot
+					// write
+					if (!TransactionSynchronizationManager.hasResource(this.dataSource)) {
+						claim(resource, token);
+					}
+				});
 	}
 
 	/**

@@ -5,14 +5,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
@@ -27,6 +24,7 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.jdbc.NotLockedException.Kind;
 import org.lockspring.sql.Housekeeping;
@@ -56,8 +54,6 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastructureBean {
 
-	private static final Log logger = LogFactory.getLog(JdbcRunStore.class);
-
 	private final DataSource dataSource;
 
 	private final DeclaredTransactions transactions;
@@ -70,6 +66,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	private final AutoCommitDataSource autoCommit;
 
 	private final Housekeeping housekeeping;
+
+	private final RunOutcomes outcomes;
 
 	/**
 	 * Old rows are found by the text of their end, which an offset shifts by up to half a
@@ -114,6 +112,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 			.of(() -> new RunTable(new JdbcSession(dataSource, JdbcSession.database(dataSource, tables), timeout)));
 		this.autoCommit = new AutoCommitDataSource(dataSource, timeout, tables);
 		this.housekeeping = new Housekeeping(() -> deleteOld(retention));
+		this.outcomes = new RunOutcomes(dataSource, this.autoCommit, this.housekeeping::execute,
+				this.transactions::returnConnections);
 	}
 
 	@Override
@@ -198,27 +198,12 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 	@Override
 	public void end(LockRun run) {
-		updateLater(run, (table) -> table.end(run));
+		this.outcomes.write(run, (table) -> table.end(run));
 	}
 
-	/**
-	 * Update the table on another thread. This one may still have a connection, for
-	 * example in the persistence context of a web request, and a second one could exhaust
-	 * the pool.
-	 */
-	private void updateLater(LockRun run, Consumer<RunTable> statements) {
-		this.housekeeping.execute(() -> {
-			try {
-				call(() -> this.autoCommit.call((session) -> {
-					statements.accept(new RunTable(session));
-					return true;
-				}));
-			}
-			catch (LockUnavailableException ex) {
-				logger.warn("The outcome %s of the run '%s' cannot be remembered: %s".formatted(run.outcome(),
-						run.key(), ex.getMessage()));
-			}
-		});
+	@Override
+	public void withdraw(LockRun run) {
+		this.outcomes.writeNow(run, (table) -> table.remove(run));
 	}
 
 	@Override
@@ -314,6 +299,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 		private final long start = System.nanoTime();
 
+		private boolean denied;
+
 		Attempt(StoredRun stored, @Nullable RivalSearch rival) {
 			this.run = stored.run();
 			this.stored = stored;
@@ -362,6 +349,9 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
 				throw ex;
 			}
+			finally {
+				this.denied = DeniableWork.isDenied(work);
+			}
 			// After a caught error, PostgreSQL accepts nothing but the rollback
 			if (!TransactionAspectSupport.currentTransactionStatus().isRollbackOnly()) {
 				commit();
@@ -370,7 +360,10 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		}
 
 		private void commit() {
-			if (!JdbcRunStore.this.table.obtain().commit(end(Outcome.COMMITTED))) {
+			if (this.denied) {
+				JdbcRunStore.this.table.obtain().remove(this.run);
+			}
+			else if (!JdbcRunStore.this.table.obtain().commit(end(Outcome.COMMITTED))) {
 				throw new LockLostException(("The work of lock %s is rolled back: the database had already rolled back "
 						+ "its first part, probably because of a deadlock. Do not catch the exceptions of deadlocks "
 						+ "inside of a transaction")
@@ -384,9 +377,9 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 		@Override
 		public void afterCompletion(int status) {
-			if (status != STATUS_COMMITTED) {
+			if (status != STATUS_COMMITTED && !this.denied) {
 				LockRun failed = end(Outcome.FAILED);
-				updateLater(failed, (table) -> table.addFailure(failed));
+				JdbcRunStore.this.outcomes.write(failed, (table) -> table.addFailure(failed));
 			}
 		}
 

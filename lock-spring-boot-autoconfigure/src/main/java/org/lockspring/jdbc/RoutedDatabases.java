@@ -49,7 +49,7 @@ final class RoutedDatabases<T> {
 	}
 
 	/** Remove the proxies that only choose when to connect, and for which transaction. */
-	private static DataSource withoutProxies(DataSource dataSource) {
+	static DataSource withoutProxies(DataSource dataSource) {
 		DataSource target = dataSource;
 		while (target instanceof TransactionAwareDataSourceProxy || target instanceof LazyConnectionDataSourceProxy) {
 			target = Objects.requireNonNull(((DelegatingDataSource) target).getTargetDataSource());

@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
@@ -22,6 +23,8 @@ import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
+
+import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
  * The table {@code lock_run}. Its primary key, the name and the period, admits one run. A
@@ -97,7 +100,7 @@ record RunTable(JdbcSession session) {
 	List<StoredRun> lockPeriods(String name, Instant before, int limit) {
 		// The key of a deleted row stays locked
 		insertMarker(name, GATE);
-		deleteMarker(name, GATE);
+		delete(name, GATE);
 		if (!queryStartsSnapshot()) {
 			return latestPeriods(name, before, limit);
 		}
@@ -107,7 +110,7 @@ record RunTable(JdbcSession session) {
 		BOUNDS.forEach((bound) -> insertMarker(name, bound));
 		List<SqlRow> rows = this.session.query("{run_select_newest}", Map.of("name", new SqlKey(name), "first",
 				BOUNDS.get(1), "before", MILLIS.format(before), "rows", limit));
-		BOUNDS.forEach((bound) -> deleteMarker(name, bound));
+		BOUNDS.forEach((bound) -> delete(name, bound));
 		return periods(rows);
 	}
 
@@ -116,7 +119,7 @@ record RunTable(JdbcSession session) {
 		this.session.insertUnlessPresent("{run_insert}", row(marker, "period", period));
 	}
 
-	private void deleteMarker(String name, String period) {
+	private void delete(String name, String period) {
 		this.session.update("DELETE FROM lock_run" + ROW, Map.of("name", new SqlKey(name), "period", period));
 	}
 
@@ -143,13 +146,27 @@ record RunTable(JdbcSession session) {
 		return this.session.query("{run_select}", row)
 			.stream()
 			.findFirst()
-			.map(RunTable::run)
+			.map(RunTable::otherRun)
 			.orElseThrow(() -> new TransactionConflictException(
 					"The run is newer than the transaction's snapshot. " + TransactionConflict.REMEDY));
 	}
 
+	private static LockRun otherRun(SqlRow row) {
+		if (row.text(3).isBlank()) {
+			throw new IllegalTransactionStateException(("This transaction has already begun the work of %s, which has "
+					+ "failed or calls itself. Retry the whole transaction, and not the method inside it")
+				.formatted(LockRequest.describe(row.text(0))));
+		}
+		return run(row);
+	}
+
 	void end(LockRun run) {
 		this.session.update(END, row(run, "before", Outcome.STARTED.name()));
+	}
+
+	/** Delete a run whose work has not started. */
+	void remove(LockRun run) {
+		delete(run.key(), run.period());
 	}
 
 	/** Replace the last failure in the period of a run. */

@@ -22,6 +22,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.PendingAdvice;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.Ordered;
@@ -64,6 +65,8 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	private final CacheBypass cache = new CacheBypass();
 
+	private final EntityOrigins origins = new EntityOrigins();
+
 	private final boolean refresh;
 
 	/** Create a participant for all persistence contexts of the application. */
@@ -88,6 +91,9 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	@Override
 	public void acquiring(LockRequest request) {
+		if (this.refresh) {
+			sessions().forEach(this.origins::remember);
+		}
 		returnConnections();
 	}
 
@@ -153,7 +159,10 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	private void enter(EventSource session, LockLease lease) {
 		this.cache.begin(session, lease);
-		if (this.refresh && EarlyRefresh.of(lease).filter(EarlyRefresh::isCurrent).isEmpty()) {
+		if (this.refresh && this.origins.mayDiffer(session)) {
+			PendingAdvice.postpone(session, () -> enter(session, lease));
+		}
+		else if (this.refresh && EarlyRefresh.of(lease).filter(EarlyRefresh::isCurrent).isEmpty()) {
 			entities(session, lease).refresh();
 		}
 		returnConnection(session);

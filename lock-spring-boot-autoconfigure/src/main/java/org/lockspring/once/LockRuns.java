@@ -22,6 +22,8 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.MethodCallback;
+import org.lockspring.internal.DeniableWork;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -188,7 +190,7 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 		Instant now = this.store.now();
 		RunPeriod period = job.periods().isPeriodic() ? job.periods().containing(now) : null;
 		TransactionLocks.Call call = new TransactionLocks.Call(callback.method(), callback.type());
-		TransactionLocks.Section<T> work = (tokens) -> CurrentRun.serve(period, callback, lease);
+		TransactionLocks.Section<T> work = new RunWork<>(period, callback, lease);
 		Function<LockRun, T> skipped = (other) -> done.apply(withKey(other));
 		if (period == null) {
 			LockRun run = new LockRun(name, RunPeriods.FOREVER, null, Outcome.STARTED, this.instance, now,
@@ -238,7 +240,13 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 			return result;
 		}
 		finally {
-			this.store.end(run.withEnd(outcome, this.stopwatch.elapsed().minus(start)));
+			LockRun ended = run.withEnd(outcome, this.stopwatch.elapsed().minus(start));
+			if (DeniableWork.isDenied(work)) {
+				this.store.withdraw(ended);
+			}
+			else {
+				this.store.end(ended);
+			}
 		}
 	}
 

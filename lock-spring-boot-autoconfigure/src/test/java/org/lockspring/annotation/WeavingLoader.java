@@ -24,6 +24,7 @@ class WeavingLoader extends OverridingClassLoader {
 				<weaver options="-warn:none">%s</weaver>
 				<aspects>
 					<aspect name="org.lockspring.annotation.DistributedLockAspect"/>
+					%a
 				</aspects>
 			</aspectj>
 			""";
@@ -37,8 +38,13 @@ class WeavingLoader extends OverridingClassLoader {
 	private final URL aopXml;
 
 	WeavingLoader(Path directory, String includes) throws IOException {
+		this(directory, includes, "");
+	}
+
+	WeavingLoader(Path directory, String includes, String aspects) throws IOException {
 		super(WeavingLoader.class.getClassLoader());
-		Path file = Files.writeString(directory.resolve("aop.xml"), AOP_XML.replace("%s", includes));
+		Path file = Files.writeString(directory.resolve("aop.xml"),
+				AOP_XML.replace("%s", includes).replace("%a", aspects));
 		this.aopXml = file.toUri().toURL();
 	}
 

@@ -10,9 +10,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
+import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRetryPredicate;
+import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.UsesServer;
 
@@ -27,6 +29,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** A call that has committed never tells its caller to retry, on any backend. */
 @UsesServer("h2")
@@ -102,6 +105,14 @@ class CommittedCallTests {
 	}
 
 	@Test
+	void onceThatIsRetriedInsideItsFailedTransactionNamesTheCause() {
+		run("memory",
+				(app) -> assertThatThrownBy(() -> app.transaction
+					.executeWithoutResult((status) -> app.retried.run(() -> app.retried.once(app::meetBusyLock))))
+					.hasMessageContainingAll("already begun the work", "Retry the whole transaction"));
+	}
+
+	@Test
 	void separateTransactionUnderATransactionLockIsReportedOnceAndCommits(CapturedOutput output) {
 		run("transaction", (app) -> {
 			for (int i = 0; i < 2; i++) {
@@ -161,6 +172,11 @@ class CommittedCallTests {
 		@Retryable(predicate = LockRetryPredicate.class, delay = 1)
 		public void run(Runnable call) {
 			call.run();
+		}
+
+		@DistributedLock(key = "invoice", mode = LockMode.CORRECTNESS, once = "forever")
+		public void once(Runnable work) {
+			work.run();
 		}
 
 	}

@@ -1,0 +1,92 @@
+package org.lockspring.annotation;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.assumption.LockMistakes;
+
+import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Reports advice that should precede a transaction of the library, but that the library
+ * cannot get behind: that of an inner or frozen proxy, and woven aspects.
+ */
+final class InnerAdviceCheck {
+
+	private static final Log logger = LogFactory.getLog(InnerAdviceCheck.class);
+
+	private static final String CONSEQUENCE = "runs inside the transaction that the library begins, so it cannot "
+			+ "choose the tenant or the database, and the work can commit in the default one";
+
+	private static final String PRECEDENCE = "Let those aspects precede the lock: @DeclarePrecedence(\"YourAspect, "
+			+ DistributedLockAspect.class.getName() + "\")";
+
+	private final LockBeans beans;
+
+	private final Supplier<LockMistakes> mistakes;
+
+	/** The woven methods that need no further check. */
+	private final Set<Method> checked = ConcurrentHashMap.newKeySet();
+
+	InnerAdviceCheck(BeanFactory beanFactory, LockBeans beans) {
+		this.beans = beans;
+		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+	}
+
+	/**
+	 * Check a method at startup.
+	 * @param advisors those of the bean's proxies, outermost first
+	 */
+	void checkProxy(List<Advisor> advisors, LockedMethod method) {
+		List<Advisor> inside = advisors.stream()
+			.dropWhile((advisor) -> !(advisor.getAdvice() instanceof LockInterceptor))
+			.takeWhile((advisor) -> !(LockAdvisors.isTransactional(advisor.getAdvice())
+					&& LockAdvisors.appliesTo(advisor, method)))
+			.toList();
+		int behind = inside.size();
+		while (behind > 0 && !(inside.get(behind - 1) instanceof Position
+				|| inside.get(behind - 1).getAdvice() instanceof LockInterceptor)) {
+			behind--;
+		}
+		// Advice without a pointcut implements the proxy, as in a repository
+		inside.subList(behind, inside.size())
+			.stream()
+			.filter((advisor) -> advisor instanceof PointcutAdvisor selected
+					&& !Pointcut.TRUE.equals(selected.getPointcut()) && LockAdvisors.surrounds(advisor, method)
+					&& this.beans.beginsTransaction(method))
+			.findFirst()
+			.ifPresent((advisor) -> this.mistakes.get()
+				.report(method.toString(),
+						"the advice %s belongs to a frozen or inner proxy, and %s"
+							.formatted(advisor.getAdvice().getClass().getName(), CONSEQUENCE),
+						"Let one proxy that is not frozen apply all advice, or move that advice to a method of "
+								+ "another bean that calls this one"));
+	}
+
+	/** Check a woven method, inside the lock's advice. Only a call shows their order. */
+	void checkWoven(LockedMethod method) {
+		if (this.checked.contains(method.method())) {
+			return;
+		}
+		boolean begins = this.beans.beginsTransaction(method);
+		boolean advised = (begins || method.hasMinHold()) && WovenAdvice.isInsideLock(method);
+		if (begins && advised && !WovenAdvice.hasTransactionOfProxy(method)) {
+			this.mistakes.get().report(method.toString(), "a woven aspect " + CONSEQUENCE, PRECEDENCE);
+		}
+		if (this.checked.add(method.method()) && method.hasMinHold() && advised) {
+			logger.warn(("%s: a woven aspect runs inside the lock. If it denies a call, that caller still keeps the "
+					+ "lock for its minHold. %s")
+				.formatted(method, PRECEDENCE));
+		}
+	}
+
+}

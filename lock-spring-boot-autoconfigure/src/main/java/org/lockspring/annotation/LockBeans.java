@@ -1,0 +1,59 @@
+package org.lockspring.annotation;
+
+import java.util.List;
+import java.util.function.Supplier;
+
+import org.lockspring.LockMode;
+import org.lockspring.backend.CallerContext;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockOperations;
+import org.lockspring.internal.LocalTransactions;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.function.SingletonSupplier;
+
+/** The beans that locked calls use. Each is obtained at the first call that needs it. */
+final class LockBeans {
+
+	private final Supplier<LockOperations> operations;
+
+	private final Supplier<Boolean> inTransactions;
+
+	private final Supplier<List<CallerContext>> contexts;
+
+	private final OnceCalls once;
+
+	LockBeans(BeanFactory beanFactory) {
+		this.operations = SingletonSupplier.of(() -> beanFactory.getBean(LockOperations.class));
+		this.inTransactions = SingletonSupplier.of(() -> beanFactory.getBeanProvider(LockBackends.class)
+			.stream()
+			.anyMatch((backends) -> backends.transactions() != null)
+				|| beanFactory.getBeanProvider(LocalTransactions.class).getIfAvailable() != null);
+		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
+		this.once = new OnceCalls(beanFactory);
+	}
+
+	LockOperations operations() {
+		return this.operations.get();
+	}
+
+	OnceCalls once() {
+		return this.once;
+	}
+
+	/** Return whether a lock belongs to a transaction, and is no lease. */
+	boolean isInTransaction(PlannedLock lock) {
+		return lock.request().mode() == LockMode.CORRECTNESS && this.inTransactions.get();
+	}
+
+	/** Return whether the library begins a transaction for a method. */
+	boolean beginsTransaction(LockedMethod method) {
+		return method.isOnceInTransaction()
+				|| method.locks().stream().anyMatch((lock) -> lock.leader() == null && isInTransaction(lock));
+	}
+
+	void returnIdleConnections() {
+		this.contexts.get().forEach(CallerContext::returnConnection);
+	}
+
+}

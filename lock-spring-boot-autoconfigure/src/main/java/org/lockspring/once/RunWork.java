@@ -1,0 +1,30 @@
+package org.lockspring.once;
+
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
+import org.lockspring.backend.TransactionLocks;
+import org.lockspring.core.MethodCallback;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.DeniableWork;
+
+/**
+ * The work of one run.
+ *
+ * @param period {@code null} for work that is done only once
+ */
+record RunWork<T extends @Nullable Object>(@Nullable RunPeriod period, MethodCallback<T, Throwable> callback,
+		LockLease lease) implements TransactionLocks.Section<T>, DeniableWork {
+
+	@Override
+	public T run(List<FencingToken> tokens) throws Throwable {
+		return CurrentRun.serve(this.period, this.callback, this.lease);
+	}
+
+	@Override
+	public boolean hasStarted() {
+		return !DeniableWork.isDenied(this.callback);
+	}
+
+}
