@@ -72,6 +72,22 @@ class CallerContractTests {
 
 	private final VirtualTime time = new VirtualTime() {
 
+		@SuppressWarnings("ThreadLocalUsage") // each test has its own clock
+		private final ThreadLocal<Long> lastRead = ThreadLocal.withInitial(super::now);
+
+		@Override
+		public long now() {
+			long now = super.now();
+			this.lastRead.set(now);
+			return now;
+		}
+
+		/** The test may advance the clock while a thread turns a time into a delay. */
+		@Override
+		public synchronized Future<?> schedule(long delay, Runnable task) {
+			return super.schedule(this.lastRead.get() + delay - super.now(), task);
+		}
+
 		@Override
 		public void execute(Runnable task) {
 			CallerContractTests.this.tasks.incrementAndGet();
