@@ -97,7 +97,7 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.transaction.."),
 					Set.of("transaction", STATE, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
-			Map.entry(List.of("org.springframework.dao.."), Set.of("redis", "jdbc", "jpa", "mongodb")),
+			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
 			Map.entry(List.of("org.aspectj.."), Set.of("annotation")),
 			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of("annotation", "kotlin")),

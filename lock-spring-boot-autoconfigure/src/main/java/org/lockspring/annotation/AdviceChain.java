@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
+import org.aopalliance.intercept.MethodInvocation;
 import org.lockspring.annotation.Position.Kind;
 
 import org.springframework.aop.Advisor;
@@ -47,8 +48,7 @@ final class AdviceChain implements Position.Selection {
 			}
 		}
 		proxy.addAdvisor(first, new Position(Kind.LOCK, placed, chain));
-		proxy.addAdvisor(first, new Position(Kind.SUBSCRIPTION,
-				(call) -> ReactiveLocking.startOver(chain.methods.of(call), call), chain));
+		proxy.addAdvisor(first, new Position(Kind.SUBSCRIPTION, chain::startOver, chain));
 	}
 
 	/** Move the last position behind the advice that was added since. */
@@ -65,6 +65,12 @@ final class AdviceChain implements Position.Selection {
 
 	private Position inner(Kind kind) {
 		return new Position(kind, (invocation) -> LockedCall.reach(kind, invocation), this);
+	}
+
+	private Object startOver(MethodInvocation invocation) {
+		LockedMethod method = this.methods.of(invocation);
+		var unused = MethodStart.of(invocation, path(method));
+		return ReactiveLocking.startOver(method, invocation);
 	}
 
 	private CallPath path(LockedMethod method) {

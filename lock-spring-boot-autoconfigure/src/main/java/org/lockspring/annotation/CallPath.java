@@ -103,10 +103,8 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 		return LockAdvisors.isTransactional(advisor.getAdvice());
 	}
 
-	@SuppressWarnings("ReferenceEquality") // advisors with equal advice are equal
 	boolean uses(Position position) {
-		return Stream.of(this.lock, this.subscription, this.transaction, this.start)
-			.anyMatch((used) -> used == position);
+		return Stream.of(this.lock, this.subscription, this.transaction, this.start).anyMatch(position::equals);
 	}
 
 	/** Return whether the call has something to do behind its lock. */

@@ -28,7 +28,7 @@ final class InnerAdviceCheck {
 			+ "choose the tenant or the database, and the work can commit in the default one";
 
 	private static final String PRECEDENCE = "Let those aspects precede the lock: @DeclarePrecedence(\"YourAspect, "
-			+ DistributedLockAspect.class.getName() + "\")";
+			+ "org.lockspring.annotation.DistributedLockAspect\")";
 
 	private final LockBeans beans;
 

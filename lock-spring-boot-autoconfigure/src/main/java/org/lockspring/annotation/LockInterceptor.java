@@ -92,13 +92,13 @@ final class LockInterceptor implements MethodInterceptor {
 						(lease) -> checked(method.watchToken(lease), lock(method, invocation)));
 		}
 		// An ordinary call gets one frame less in each stack trace
-		return (method.leadership() != null) ? lock(method, invocation) : call(method, invocation).run();
+		return (method.leadership() != null) ? lock(method, invocation) : call(method, invocation).run(null);
 	}
 
 	/** Run a method with the locks that it acquires itself. */
 	private @Nullable Object lock(LockedMethod method, MethodInvocation invocation) throws Throwable {
 
-		return (method.leadership() == null) ? call(method, invocation).run()
+		return (method.leadership() == null) ? call(method, invocation).run(null)
 				: lead(method, method.leadership(), invocation);
 	}
 
@@ -112,7 +112,7 @@ final class LockInterceptor implements MethodInterceptor {
 			throws Throwable {
 		LeaderElection election = election(leadership.request().key());
 		LockCallback<@Nullable Object, Throwable> callback = (lease) -> checked(method.watchToken(lease),
-				call(method, invocation).run());
+				call(method, invocation).run(null));
 		boolean interrupt = Objects.requireNonNull(leadership.leader()).interrupt();
 		Optional<Object> result = interrupt ? election.executeInterruptibly(callback) : election.execute(callback);
 		return result.orElseGet(method::skipped);

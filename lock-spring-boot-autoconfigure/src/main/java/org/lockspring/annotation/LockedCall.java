@@ -113,7 +113,7 @@ final class LockedCall {
 			this.advice.postponed().forEach(Runnable::run);
 		}
 		if (!this.inner.isEmpty()) {
-			return lock(this.inner, new Section(this.inner, rest, true));
+			return run(rest);
 		}
 		if (this.unadmitted) {
 			this.beans.once().admit(this.method, this.outer.get(0));
@@ -122,16 +122,17 @@ final class LockedCall {
 				: rest.proceed();
 	}
 
-	/** Run the call from the lock's position. */
-	@Nullable Object run() throws Throwable {
-		return this.outer.isEmpty() ? this.invocation.proceed()
-				: lock(this.outer, new Section(this.outer, null, this.path.transaction() == null));
-	}
-
-	/** Acquire locks, all or none, and run a critical section. */
-	@SuppressWarnings({ "NullAway", "unchecked" }) // a callback may return null, or a
-													// stage
-	private @Nullable Object lock(List<PlannedLock> locks, Section section) throws Throwable {
+	/**
+	 * Acquire the locks of a position, all or none, and continue under them.
+	 * @param rest {@code null} at the lock's position
+	 */
+	@SuppressWarnings({ "NullAway", "unchecked" }) // the result may be null or a stage
+	@Nullable Object run(@Nullable Rest rest) throws Throwable {
+		List<PlannedLock> locks = (rest != null) ? this.inner : this.outer;
+		if (locks.isEmpty()) {
+			return this.invocation.proceed();
+		}
+		Section section = new Section(locks, rest, rest != null || this.path.transaction() == null);
 		if (!admit(locks.get(0), section)) {
 			return this.method.skipped();
 		}
@@ -199,7 +200,7 @@ final class LockedCall {
 
 	/** The advice that follows a position, and the method. */
 	@FunctionalInterface
-	private interface Rest {
+	interface Rest {
 
 		@Nullable Object proceed() throws Throwable;
 

@@ -29,8 +29,13 @@ final class MethodStart implements DeniableWork {
 		if (path.start() == null) {
 			return CERTAIN;
 		}
+		ProxyMethodInvocation call = (ProxyMethodInvocation) invocation;
+		// Concurrent subscriptions share the attributes of their invocation
+		if (path.subscription() != null && call.getUserAttribute(ATTRIBUTE) instanceof MethodStart shared) {
+			return shared;
+		}
 		MethodStart start = new MethodStart(false);
-		((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, start);
+		call.setUserAttribute(ATTRIBUTE, start);
 		return start;
 	}
 
