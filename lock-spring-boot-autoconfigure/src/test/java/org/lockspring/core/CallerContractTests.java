@@ -82,7 +82,7 @@ class CallerContractTests {
 			return now;
 		}
 
-		/** The test may advance the clock while a thread turns a time into a delay. */
+		// The test may advance the clock while a thread turns a time into a delay
 		@Override
 		public synchronized Future<?> schedule(long delay, Runnable task) {
 			return super.schedule(this.lastRead.get() + delay - super.now(), task);

@@ -100,7 +100,8 @@ enum PlantedDefect {
 
 	LATE_GRANT_OF_A_CANCELLED_CALLER_IS_KEPT(Waiter.class, "else if (before == State.GRANTED) {", "else if (false) {"),
 
-	USED_LEASE_HAS_NO_MIN_HOLD(HeldLease.class, "leave(this, this.entry, this.used)", "leave(this, this.entry, false)"),
+	USED_LEASE_HAS_NO_MIN_HOLD(HeldLease.class, "leave(this, this.entry, this.uses.get() > 0)",
+			"leave(this, this.entry, false)"),
 
 	INNER_SECTION_RELEASES_THE_LOCK(HeldLease.class, "(count > 0) ? count + 1 : count", "count");
 
