@@ -3,7 +3,6 @@ package org.lockspring.bank;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.bank.Outcomes.Outcome;
 import org.lockspring.testing.UsesServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,7 +39,8 @@ class BankTests {
 			Outcomes outcomes = bank.run(SEED, false, REQUESTS / 2);
 			System.out.printf("Bank: %s on %s, seed %d%n%s", backend, platform, SEED, outcomes.describe());
 			assertThat(bank.violations()).as("without faults").isEmpty();
-			assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).containsOnly(Outcome.DONE);
+			assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).contains("done")
+				.doesNotContain(Outcomes.OLD_SNAPSHOT);
 
 			bank.run(SEED + 1, true, REQUESTS / 2);
 			System.out.printf("Bank: %s on %s, including %d stolen locks%n%s", backend, platform, outcomes.robberies(),

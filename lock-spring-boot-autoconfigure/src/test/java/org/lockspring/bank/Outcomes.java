@@ -21,6 +21,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** What the callers were told, and the comparison with what is stored. */
 final class Outcomes {
 
+	static final String OLD_SNAPSHOT = "old snapshot";
+
 	private final AtomicLong ids = new AtomicLong();
 
 	private final AtomicLong robberies = new AtomicLong();
@@ -42,7 +44,8 @@ final class Outcomes {
 	}
 
 	void failed(Call call, RuntimeException failure) {
-		this.failures.put(call.id(), failure.getClass().getSimpleName());
+		this.failures.put(call.id(), String.valueOf(failure.getMessage()).contains("has changed data since")
+				? OLD_SNAPSHOT : failure.getClass().getSimpleName());
 	}
 
 	void robbed() {
@@ -67,9 +70,13 @@ final class Outcomes {
 		return this.starved;
 	}
 
-	/** Return the outcomes of some calls. */
-	List<Outcome> of(Predicate<Call> filter) {
-		return this.calls.keySet().stream().filter(filter).map(this.calls::get).toList();
+	/** Return how some calls have ended: the kind of their failure, or else "done". */
+	List<String> of(Predicate<Call> filter) {
+		return this.calls.keySet()
+			.stream()
+			.filter(filter)
+			.map((call) -> this.failures.getOrDefault(call.id(), "done"))
+			.toList();
 	}
 
 	List<String> violations(Map<Tenant, JdbcTemplate> databases) {
