@@ -107,9 +107,4 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 		return Stream.of(this.lock, this.subscription, this.transaction, this.start).anyMatch(position::equals);
 	}
 
-	/** Return whether the call has something to do behind its lock. */
-	boolean continues() {
-		return this.transaction != null || this.start != null;
-	}
-
 }

@@ -56,7 +56,9 @@ final class LockAdvisors {
 
 	/** Return whether an advisor runs code of its own around a method. */
 	static boolean surrounds(Advisor advisor, LockedMethod method) {
-		return !(advisor instanceof Position || advisor instanceof IntroductionAdvisor
+		// Spring Retry's advisor is an introduction too
+		boolean introduces = advisor instanceof IntroductionAdvisor && !(advisor instanceof PointcutAdvisor);
+		return !(advisor instanceof Position || introduces
 				|| advisor.getAdvice() instanceof ExposeInvocationInterceptor) && appliesTo(advisor, method);
 	}
 

@@ -34,6 +34,7 @@ import org.lockspring.sql.SqlDatabase;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.Ordered;
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -288,7 +289,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	/** One transaction that does the work. */
-	private final class Attempt implements TransactionSynchronization {
+	private final class Attempt implements TransactionSynchronization, Ordered {
 
 		private final LockRun run;
 
@@ -373,6 +374,14 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 		private LockRun end(Outcome outcome) {
 			return this.run.withEnd(outcome, Duration.ofNanos(System.nanoTime() - this.start));
+		}
+
+		/**
+		 * The failure may be written on the connection, before any callback uses that.
+		 */
+		@Override
+		public int getOrder() {
+			return Ordered.HIGHEST_PRECEDENCE;
 		}
 
 		@Override
