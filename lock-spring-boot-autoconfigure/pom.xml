@@ -499,7 +499,7 @@
 									</oldVersion>
 									<parameter>
 										<excludes>
-											<!-- No API; the earlier releases have no such package -->
+											<!-- No API -->
 											<exclude>org.lockspring.internal</exclude>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
@@ -520,6 +520,8 @@
 									</oldVersion>
 									<parameter>
 										<excludes>
+											<!-- No API -->
+											<exclude>org.lockspring.internal</exclude>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
 											<!-- An attribute with a default -->
@@ -542,6 +544,8 @@
 									<parameter>
 										<!-- The store SPI, for which b94f3d8 stands -->
 										<excludes>
+											<!-- No API -->
+											<exclude>org.lockspring.internal</exclude>
 											<exclude>org.lockspring.Acquisition*</exclude>
 											<exclude>org.lockspring.AllOrNothing*</exclude>
 											<exclude>org.lockspring.Assumption*</exclude>
