@@ -9,6 +9,7 @@ import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.TransactionConflict;
 import reactor.core.publisher.Mono;
 
 /**
@@ -83,6 +84,9 @@ final class ReactiveCaller extends AsyncCaller {
 				});
 			}
 			catch (RuntimeException | Error ex) {
+				if (ex instanceof RuntimeException conflict && ex instanceof TransactionConflict) {
+					this.leases.refuse(lease.key(), conflict, this.open);
+				}
 				this.leases.discard(lease);
 				throw ex;
 			}

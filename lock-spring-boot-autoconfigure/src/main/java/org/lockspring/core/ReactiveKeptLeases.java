@@ -37,6 +37,9 @@ final class ReactiveKeptLeases {
 	/** Completes when all branches that have asked for a key so far are done. */
 	private final Map<String, CompletableFuture<Void>> turns = new HashMap<>();
 
+	/** The conflicts for which an open transaction was refused a key. */
+	private final Map<String, RuntimeException> conflicts = new ConcurrentHashMap<>();
+
 	static ReactiveKeptLeases of(ReactiveParticipant.Transaction transaction) {
 		return transaction.shared(ReactiveKeptLeases.class, ReactiveKeptLeases::new);
 	}
@@ -88,6 +91,10 @@ final class ReactiveKeptLeases {
 	 * itself.
 	 */
 	List<HeldLease> prepare(LockRequest request) {
+		RuntimeException conflict = this.conflicts.get(request.key());
+		if (conflict != null && request.mode() == LockMode.CORRECTNESS) {
+			throw conflict;
+		}
 		List<HeldLease> serving = new ArrayList<>();
 		for (HeldLease lease : of(request.key())) {
 			if (lease.mode() == LockMode.EFFICIENCY && (request.mode() == LockMode.CORRECTNESS || !lease.isValid())) {
@@ -98,6 +105,17 @@ final class ReactiveKeptLeases {
 			}
 		}
 		return serving;
+	}
+
+	/**
+	 * Refuse a key until the transaction ends. Its claim has locked the row for which the
+	 * next holder waits, so the transaction must not wait for that holder.
+	 */
+	void refuse(String key, RuntimeException conflict, ReactiveParticipant.Transaction transaction) {
+		this.conflicts.put(key, conflict);
+		if (!transaction.keep(Mono.fromRunnable(() -> this.conflicts.remove(key)))) {
+			this.conflicts.remove(key);
+		}
 	}
 
 	private Set<HeldLease> of(String key) {

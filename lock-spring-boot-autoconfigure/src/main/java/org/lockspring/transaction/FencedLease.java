@@ -2,6 +2,7 @@ package org.lockspring.transaction;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
@@ -14,6 +15,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.transaction.TransactionException;
@@ -45,6 +47,9 @@ final class FencedLease implements TransactionSynchronization {
 	private boolean completed;
 
 	private final long commitsBefore;
+
+	/** A list of callbacks can outlive the transaction of an inner manager. */
+	private final Optional<TransactionStatus> status = TransactionState.status();
 
 	/**
 	 * Create an instance.
@@ -141,6 +146,25 @@ final class FencedLease implements TransactionSynchronization {
 					|| TransactionState.status().filter(TransactionStatus::isRollbackOnly).isEmpty()) {
 				throw ex;
 			}
+		}
+	}
+
+	/**
+	 * Refuse another acquisition of the key if it cannot help this transaction.
+	 * @throws LockLostException if this lease has ended, so that nothing can commit
+	 */
+	void requireProspect() {
+		if (this.status.filter(TransactionStatus::isCompleted).isPresent()) {
+			return;
+		}
+		if (this.refusal instanceof TransactionConflict) {
+			throw this.refusal;
+		}
+		if (hasClaims() && !this.lease.isValid()) {
+			throw new LockLostException(
+					("Lock %s was lost or refused earlier in this transaction, which therefore cannot "
+							+ "commit. Retry the whole transaction")
+						.formatted(LockRequest.describe(this.lease.key())));
 		}
 	}
 

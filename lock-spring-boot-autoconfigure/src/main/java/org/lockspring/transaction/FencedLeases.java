@@ -19,6 +19,9 @@ final class FencedLeases {
 	/** The transactions of two managers can share one list of callbacks. */
 	private final Map<TransactionExecution, List<FencedLease>> byTransaction = new HashMap<>();
 
+	/** The latest lease of each key for which a claim may have locked the guard's row. */
+	private final Map<String, FencedLease> byKey = new HashMap<>();
+
 	private FencedLeases() {
 	}
 
@@ -30,12 +33,25 @@ final class FencedLeases {
 		TransactionCallbacks.current().ifPresent((callbacks) -> {
 			FencedLeases all = callbacks.state(FencedLeases.class, FencedLeases::new);
 			all.byAcquisition.computeIfAbsent(lease.acquisition(), (absent) -> new ArrayList<>(1)).add(fenced);
+			all.byKey.put(lease.key(), fenced);
 			if (transaction != null) {
 				all.byTransaction.computeIfAbsent(transaction, (absent) -> new ArrayList<>(1)).add(fenced);
 			}
 			// Callbacks after the commit are no longer protected by this transaction
 			callbacks.registerFirst(fenced);
 		});
+	}
+
+	/** Remember a lease that a conflict has kept from joining the transaction. */
+	static void refused(FencedLease fenced, ManagedLease lease) {
+		current().forEach((all) -> all.byKey.put(lease.key(), fenced));
+	}
+
+	/**
+	 * Return the latest lease of a key that has joined the transaction, or was refused.
+	 */
+	static Stream<FencedLease> latest(String key) {
+		return current().flatMap((all) -> Stream.ofNullable(all.byKey.get(key)));
 	}
 
 	/** Return the leases that were claimed when a transaction began. */

@@ -33,6 +33,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.SoleTransaction;
+import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -132,6 +133,19 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		listeners.add(this);
 		listeners.add(new RefusedTransactions((PlatformTransactionManager) manager));
 		manager.setTransactionExecutionListeners(listeners);
+	}
+
+	/**
+	 * {@inheritDoc}
+	 * <p>
+	 * A transaction keeps the row of its claim even if it does not keep the lock, and the
+	 * next holder waits for that row. The transaction must not wait for that holder.
+	 */
+	@Override
+	public void acquiring(LockRequest request) {
+		if (request.mode() == LockMode.CORRECTNESS && TransactionState.isOpen()) {
+			FencedLeases.latest(request.key()).forEach(FencedLease::requireProspect);
+		}
 	}
 
 	/**
@@ -357,6 +371,10 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		catch (RuntimeException ex) {
 			if (transaction == null) {
 				fenced.end(false);
+				if (ex instanceof TransactionConflict) {
+					fenced.refuse(ex);
+					FencedLeases.refused(fenced, lease);
+				}
 				throw ex;
 			}
 			// An exception from here would leave the transaction open on the thread

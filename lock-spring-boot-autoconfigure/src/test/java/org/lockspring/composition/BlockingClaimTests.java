@@ -4,11 +4,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
+import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
+import org.lockspring.LockRetryPredicate;
+import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.ManagedLease;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.SqlServers;
 import org.lockspring.transaction.DeferredRelease;
 import org.lockspring.transaction.TransactionFence;
 
@@ -17,6 +23,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class BlockingClaimTests extends ClaimContract {
 
@@ -40,11 +49,20 @@ class BlockingClaimTests extends ClaimContract {
 			}
 
 			@Override
-			public void depositAfterRead(Runnable meanwhile) {
+			public void depositAfterRead(Runnable meanwhile, Runnable beforeRetry) {
 				transaction.executeWithoutResult((status) -> {
 					jdbc.queryForList("SELECT balance FROM account");
 					CompletableFuture.runAsync(meanwhile).join();
-					deposit();
+					try {
+						deposit();
+					}
+					catch (RuntimeException ex) {
+						if (beforeRetry == null) {
+							throw ex;
+						}
+						beforeRetry.run();
+						deposit();
+					}
 				});
 			}
 
@@ -55,6 +73,34 @@ class BlockingClaimTests extends ClaimContract {
 			}
 
 		};
+	}
+
+	/** The JPA refresh can refuse a lease in this way. */
+	@OnBothDatabases
+	void transactionThatHasClaimedForARefusedLeaseDoesNotWaitForTheNextHolder(String platform) {
+		DriverManagerDataSource database = SqlServers.freshDatabase(platform, "fence");
+		MemoryLockBackend store = new MemoryLockBackend();
+		LeaseParticipant refusing = new LeaseParticipant() {
+			@Override
+			public void acquired(ManagedLease lease) {
+				throw new IllegalStateException("stale");
+			}
+		};
+		try (JdbcFencingGuard guard = new JdbcFencingGuard(database, "memory", Duration.ofSeconds(1),
+				Duration.ofDays(1));
+				LockTemplate rival = new LockTemplate(store, LongTtl.settings("app"));
+				LockTemplate locks = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
+						List.of(new TransactionFence(() -> List.of(guard), true, () -> false), refusing))) {
+			new TransactionTemplate(new JdbcTransactionManager(database)).executeWithoutResult((status) -> {
+				assertThatIllegalStateException().isThrownBy(() -> locks.execute(REQUEST, (lease) -> true));
+				try (LockLease next = rival.acquireDetached(REQUEST)) {
+					assertThatThrownBy(() -> locks.execute(REQUEST, (lease) -> true))
+						.isInstanceOf(LockLostException.class)
+						.matches(new LockRetryPredicate());
+				}
+				status.setRollbackOnly();
+			});
+		}
 	}
 
 }

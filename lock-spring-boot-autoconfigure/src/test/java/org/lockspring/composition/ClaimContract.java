@@ -5,7 +5,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,13 +17,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRetryPredicate;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.TransactionConflict;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.SqlServers;
 import org.lockspring.testing.UsesServer;
 
@@ -58,6 +63,22 @@ abstract class ClaimContract {
 		assertThat(refusal).as("answered with 409").isInstanceOf(TransactionConflict.class);
 		assertThat(given.balance()).isEqualTo(1);
 
+		given.engine().depositAfterRead(() -> {
+		});
+		assertThat(given.balance()).isEqualTo(2);
+	}
+
+	/** The next holder waits for the row that the refused claim has locked. */
+	@OnBothDatabases
+	void refusedTransactionDoesNotWaitForTheNextHolder(String platform) {
+		Fixture given = fixture(platform);
+		try (LockTemplate rival = new LockTemplate(given.store(), LongTtl.settings("app"))) {
+			List<LockLease> next = new ArrayList<>();
+			Throwable refusal = catchThrowable(() -> given.engine()
+				.depositAfterRead(given.engine()::deposit, () -> next.add(rival.acquireDetached(REQUEST))));
+			assertThat(next).hasSize(1).first().satisfies(LockLease::close);
+			assertThat(refusal).isInstanceOf(TransactionConflict.class);
+		}
 		given.engine().depositAfterRead(() -> {
 		});
 		assertThat(given.balance()).isEqualTo(2);
@@ -110,7 +131,8 @@ abstract class ClaimContract {
 			DriverManagerDataSource database = SqlServers.freshDatabase(platform, "fence");
 			new JdbcTemplate(database).batchUpdate("CREATE TABLE account (balance INT)",
 					"INSERT INTO account VALUES (0)");
-			return new Fixture(database, start(database, new MemoryLockBackend()));
+			MemoryLockBackend store = new MemoryLockBackend();
+			return new Fixture(database, store, start(database, store));
 		});
 		fixture.jdbc().update("DELETE FROM lock_fence");
 		fixture.engine().deposit();
@@ -125,14 +147,22 @@ abstract class ClaimContract {
 		void deposit();
 
 		/** In one transaction: read, run something else, acquire the lock, and add 1. */
-		void depositAfterRead(Runnable meanwhile);
+		default void depositAfterRead(Runnable meanwhile) {
+			depositAfterRead(meanwhile, null);
+		}
+
+		/**
+		 * Unless {@code beforeRetry} is null, retry a failed deposit inside the
+		 * transaction.
+		 */
+		void depositAfterRead(Runnable meanwhile, Runnable beforeRetry);
 
 		@Override
 		void close();
 
 	}
 
-	private record Fixture(DriverManagerDataSource database, Engine engine) {
+	private record Fixture(DriverManagerDataSource database, MemoryLockBackend store, Engine engine) {
 
 		JdbcTemplate jdbc() {
 			return new JdbcTemplate(this.database);

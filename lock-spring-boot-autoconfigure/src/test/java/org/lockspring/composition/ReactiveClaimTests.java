@@ -48,12 +48,13 @@ class ReactiveClaimTests extends ClaimContract {
 			}
 
 			@Override
-			public void depositAfterRead(Runnable meanwhile) {
+			public void depositAfterRead(Runnable meanwhile, Runnable beforeRetry) {
 				transaction
 					.transactional(client.sql("SELECT balance FROM account")
 						.then()
 						.then(Mono.fromFuture(() -> CompletableFuture.runAsync(meanwhile)))
-						.then(deposit))
+						.then(deposit.onErrorResume((ex) -> beforeRetry != null,
+								(ex) -> Mono.fromFuture(CompletableFuture.runAsync(beforeRetry)).then(deposit))))
 					.block();
 			}
 
