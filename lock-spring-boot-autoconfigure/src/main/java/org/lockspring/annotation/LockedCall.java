@@ -94,7 +94,13 @@ final class LockedCall {
 		ProxyMethodInvocation proxied = (ProxyMethodInvocation) invocation;
 		if (proxied.getUserAttribute(ATTRIBUTE) instanceof LockedCall call
 				&& Objects.requireNonNull(call.path.transaction()).kind() == position) {
-			return call.begin(() -> proceed(position, proxied));
+			ChainIndex here = new ChainIndex(invocation);
+			try {
+				return call.begin(() -> proceed(position, proxied));
+			}
+			finally {
+				here.rewind();
+			}
 		}
 		return proceed(position, proxied);
 	}

@@ -5,6 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRetryPredicate;
 import org.lockspring.backend.TransactionLocks;
+
+import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.ReflectionHints;
@@ -37,6 +39,7 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
 				MemberCategory.ACCESS_DECLARED_FIELDS);
+		reflection.registerType(ReflectiveMethodInvocation.class, MemberCategory.ACCESS_DECLARED_FIELDS);
 		reflection.registerType(LockRetryPredicate.class, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader,
