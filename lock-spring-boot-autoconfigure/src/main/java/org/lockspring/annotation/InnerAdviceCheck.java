@@ -37,6 +37,9 @@ final class InnerAdviceCheck {
 	/** The woven methods that need no further check. */
 	private final Set<Method> checked = ConcurrentHashMap.newKeySet();
 
+	/** The class loaders whose aspects have been checked. */
+	private final Set<ClassLoader> loaders = ConcurrentHashMap.newKeySet();
+
 	InnerAdviceCheck(BeanFactory beanFactory, LockBeans beans) {
 		this.beans = beans;
 		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
@@ -82,10 +85,31 @@ final class InnerAdviceCheck {
 		if (begins && advised && !WovenAdvice.hasTransactionOfProxy(method)) {
 			this.mistakes.get().report(method.toString(), "a woven aspect " + CONSEQUENCE, PRECEDENCE);
 		}
+		if (begins || method.hasMinHold()) {
+			warnAboutBeforeAdvice(method);
+		}
 		if (this.checked.add(method.method()) && method.hasMinHold() && advised) {
 			logger.warn(("%s: a woven aspect runs inside the lock. If it denies a call, that caller still keeps the "
 					+ "lock for its minHold. %s")
 				.formatted(method, PRECEDENCE));
+		}
+	}
+
+	/** This is a guess, because the advice may apply to other methods. */
+	private void warnAboutBeforeAdvice(LockedMethod method) {
+		ClassLoader loader = method.method().getDeclaringClass().getClassLoader();
+		List<String> aspects = List.of();
+		try {
+			aspects = this.loaders.add(loader) ? ListedAspects.withUnorderedBeforeAdvice(loader) : aspects;
+		}
+		catch (RuntimeException | LinkageError ex) {
+			// Compile-time weaving does not need the weaver
+			logger.debug("The aspects in aop.xml cannot be checked", ex);
+		}
+		if (!aspects.isEmpty()) {
+			logger.warn(("%s: the before advice of %s may run inside the lock and its transaction. There, it cannot "
+					+ "choose the tenant or the database, and a caller that it denies keeps the lock for its minHold. %s")
+				.formatted(method, String.join(" and ", aspects), PRECEDENCE));
 		}
 	}
 

@@ -1,5 +1,6 @@
 package org.lockspring.annotation;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
@@ -7,7 +8,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
+import org.aspectj.lang.annotation.Before;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
@@ -17,6 +20,8 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,6 +34,8 @@ class WovenAdviceTests {
 
 	private static final String TENANT = WovenAdviceTests.class.getName() + ".Tenant";
 
+	private static final String EARLY = WovenAdviceTests.class.getName() + ".EarlyTenant";
+
 	private static final String LOCK = DistributedLockAspect.class.getName();
 
 	@TempDir
@@ -36,20 +43,32 @@ class WovenAdviceTests {
 
 	@Test
 	void aspectInsideTheLibrarysTransactionIsReported() throws Exception {
-		assertThat(weave(LOCK + ", " + TENANT)).contains("Job#run", "woven aspect", "@DeclarePrecedence");
+		assertThat(weave(TENANT, LOCK + ", " + TENANT)).contains("Job#run", "woven aspect", "@DeclarePrecedence");
 	}
 
 	@Test
 	void aspectThatPrecedesTheLockPrecedesItsTransaction() throws Exception {
-		assertThat(weave(TENANT + ", " + LOCK)).isEqualTo("chosen before the transaction");
+		assertThat(weave(TENANT, TENANT + ", " + LOCK)).isEqualTo("chosen before the transaction");
 	}
 
-	private String weave(String precedence) throws Exception {
-		return (String) new WeavingLoader(this.directory,
-				"<include within=\"org.lockspring.annotation.WovenAdviceTests.Job\"/><include within=\"" + TENANT
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void beforeAdviceIsNamedUnlessItPrecedesTheLock(CapturedOutput output) throws Exception {
+		weave(EARLY, EARLY + ", " + LOCK);
+		weave(TENANT, TENANT + ", " + LOCK);
+		assertThat(output).doesNotContain("before advice");
+
+		assertThat(weave(EARLY, LOCK + ", " + EARLY)).isEqualTo("chosen");
+		assertThat(output).containsOnlyOnce("the before advice of " + EarlyTenant.class.getName());
+	}
+
+	private String weave(String aspect, String precedence) throws Exception {
+		// The weaver caches each aop.xml by its URL
+		return (String) new WeavingLoader(Files.createTempDirectory(this.directory, "weaver"),
+				"<include within=\"org.lockspring.annotation.WovenAdviceTests.Job\"/><include within=\"" + aspect
 						+ "\"/>",
 				"<aspect name=\"%s\"/><concrete-aspect name=\"org.lockspring.annotation.Precedence\" precedence=\"%s\"/>"
-					.formatted(TENANT, precedence))
+					.formatted(aspect, precedence))
 			.run(Scenario.class);
 	}
 
@@ -97,6 +116,15 @@ class WovenAdviceTests {
 		public Object choose(ProceedingJoinPoint method) throws Throwable {
 			String when = TransactionSynchronizationManager.isActualTransactionActive() ? " inside" : " before";
 			return method.proceed() + when + " the transaction";
+		}
+
+	}
+
+	@Aspect
+	public static class EarlyTenant {
+
+		@Before("execution(String *..WovenAdviceTests.Job.run(..))")
+		public void choose() {
 		}
 
 	}
