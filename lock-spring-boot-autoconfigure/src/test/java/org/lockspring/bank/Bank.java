@@ -78,8 +78,8 @@ final class Bank implements AutoCloseable {
 	}
 
 	/** Serve generated requests, in rounds that fill the pool of each instance. */
-	Outcomes run(long seed, boolean robberies, int requests) {
-		Calls calls = new Calls(seed, robberies, this.outcomes::nextId);
+	Outcomes run(long seed, Calls.Mix mix, int requests) {
+		Calls calls = new Calls(seed, mix, this.outcomes::nextId);
 		int sent = 0;
 		while (sent < requests && !this.outcomes.hasStarved()) {
 			List<CompletableFuture<Void>> responses = new ArrayList<>();

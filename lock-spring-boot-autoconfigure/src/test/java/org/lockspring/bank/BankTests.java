@@ -1,8 +1,11 @@
 package org.lockspring.bank;
 
+import java.util.List;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.bank.Calls.Mix;
 import org.lockspring.testing.UsesServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,13 +39,23 @@ class BankTests {
 
 	private static void check(String platform, String backend) {
 		try (Bank bank = new Bank(platform, backend)) {
-			Outcomes outcomes = bank.run(SEED, false, REQUESTS / 2);
+			Outcomes outcomes = bank.run(SEED - 1, Mix.PLAIN, REQUESTS / 5);
+			assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).as("plain calls alone").containsOnly("done");
+
+			bank.run(SEED, Mix.NESTED, 2 * REQUESTS / 5);
 			System.out.printf("Bank: %s on %s, seed %d%n%s", backend, platform, SEED, outcomes.describe());
 			assertThat(bank.violations()).as("without faults").isEmpty();
-			assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).contains("done")
-				.doesNotContain(Outcomes.OLD_SNAPSHOT);
+			List<String> plain = outcomes.of(Call::readsNothingBeforeItsLastLock);
+			if (platform.equals("mysql") && !backend.equals("transaction")) {
+				// They can wait behind nested calls that wait for a gap: see
+				// docs/guarantees.md
+				assertThat(plain).doesNotContain(Outcomes.OLD_SNAPSHOT);
+			}
+			else {
+				assertThat(plain).containsOnly("done");
+			}
 
-			bank.run(SEED + 1, true, REQUESTS / 2);
+			bank.run(SEED + 1, Mix.ROBBED, 2 * REQUESTS / 5);
 			System.out.printf("Bank: %s on %s, including %d stolen locks%n%s", backend, platform, outcomes.robberies(),
 					outcomes.describe());
 			assertThat(bank.violations()).as("with stolen locks").isEmpty();

@@ -25,16 +25,16 @@ final class Calls {
 
 	private final Random random;
 
-	private final boolean robberies;
+	private final Mix mix;
 
 	private final LongSupplier ids;
 
 	/** The pairs of entry points that have not been used yet in this cycle. */
 	private final List<List<Entry>> pairs = new ArrayList<>();
 
-	Calls(long seed, boolean robberies, LongSupplier ids) {
+	Calls(long seed, Mix mix, LongSupplier ids) {
 		this.random = new Random(seed);
-		this.robberies = robberies;
+		this.mix = mix;
 		this.ids = ids;
 	}
 
@@ -56,6 +56,10 @@ final class Calls {
 	}
 
 	private List<Entry> entries() {
+		if (this.mix == Mix.PLAIN) {
+			Entry first = pick(Entry::books);
+			return first.transfers() ? List.of(first) : List.of(first, transfer());
+		}
 		if (this.pairs.isEmpty()) {
 			for (Entry outer : EnumSet.complementOf(EnumSet.of(Entry.FORBIDDEN))) {
 				Stream.of(Entry.values()).forEach((inner) -> this.pairs.add(List.of(outer, inner)));
@@ -91,7 +95,7 @@ final class Calls {
 				to = partner(from);
 				held = false;
 			}
-			steps.add(new Step(entry, from, to, this.robberies && this.random.nextInt(40) == 0));
+			steps.add(new Step(entry, from, to, this.mix == Mix.ROBBED && this.random.nextInt(40) == 0));
 			held |= entry.transfers();
 			outer = entry;
 		}
@@ -105,6 +109,19 @@ final class Calls {
 	private Entry pick(Predicate<Entry> kind) {
 		List<Entry> entries = Stream.of(Entry.values()).filter(kind).toList();
 		return entries.get(this.random.nextInt(entries.size()));
+	}
+
+	enum Mix {
+
+		/** Transfers, alone or in a run-once job. */
+		PLAIN,
+
+		/** Every entry point in every other. */
+		NESTED,
+
+		/** The same, and some locks are taken away. */
+		ROBBED
+
 	}
 
 }
