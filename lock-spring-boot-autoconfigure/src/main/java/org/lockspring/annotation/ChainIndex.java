@@ -9,10 +9,10 @@ import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * How far an invocation has come in its chain of advice. Advice that calls
- * {@code proceed()} again without a clone skips all later advice. That is harmless for
- * the application's last advice, until the library puts a transaction behind it. Spring
- * has no API that would prevent this.
+ * The index of an invocation in its chain of advice. Advice that calls {@code proceed()}
+ * again without a clone skips all later advice. That is harmless for the application's
+ * last advice, until the library puts a transaction behind it. Spring has no API that
+ * would prevent this.
  */
 final class ChainIndex {
 
@@ -34,7 +34,7 @@ final class ChainIndex {
 		this.index = (int) Objects.requireNonNull(ReflectionUtils.getField(INDEX, invocation));
 	}
 
-	/** Let the next {@code proceed()} of earlier advice reach that advice again. */
+	/** Let the next {@code proceed()} of earlier advice return to this index. */
 	void rewind() {
 		ReflectionUtils.setField(INDEX, this.invocation, this.index - 1);
 	}

@@ -95,21 +95,25 @@ final class InnerAdviceCheck {
 		}
 	}
 
-	/** This is a guess, because the advice may apply to other methods. */
+	/** Only warn, because the advice may apply to other methods than this one. */
 	private void warnAboutBeforeAdvice(LockedMethod method) {
 		ClassLoader loader = method.method().getDeclaringClass().getClassLoader();
-		List<String> aspects = List.of();
+		if (!this.loaders.add(loader)) {
+			return;
+		}
 		try {
-			aspects = this.loaders.add(loader) ? ListedAspects.withUnorderedBeforeAdvice(loader) : aspects;
+			List<String> aspects = ListedAspects.withUnorderedBeforeAdvice(loader);
+			if (!aspects.isEmpty()) {
+				logger
+					.warn(("%s: the before advice of %s may run inside the lock and its transaction. There, it cannot "
+							+ "choose the tenant or the database, and a caller that it denies keeps the lock for its "
+							+ "minHold. %s")
+						.formatted(method, String.join(" and ", aspects), PRECEDENCE));
+			}
 		}
 		catch (RuntimeException | LinkageError ex) {
-			// Compile-time weaving does not need the weaver
+			// An application that is woven at compile time may have no weaver
 			logger.debug("The aspects in aop.xml cannot be checked", ex);
-		}
-		if (!aspects.isEmpty()) {
-			logger.warn(("%s: the before advice of %s may run inside the lock and its transaction. There, it cannot "
-					+ "choose the tenant or the database, and a caller that it denies keeps the lock for its minHold. %s")
-				.formatted(method, String.join(" and ", aspects), PRECEDENCE));
 		}
 	}
 

@@ -484,8 +484,9 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 				("'%s' could not be claimed within %d ms: another transaction that has claimed it is still open. If it "
 						+ "sends an HTTP request and waits for this answer, send the request outside of the transaction. If "
 						+ "its process has disappeared, it ends when the database notices. Limit that time by the database's "
-						+ "timeout for idle transactions (PostgreSQL: idle_in_transaction_session_timeout). On MySQL and MariaDB, it can also be the transaction of a "
-						+ "neighboring key, unless that one uses READ COMMITTED")
+						+ "timeout for idle transactions (PostgreSQL: idle_in_transaction_session_timeout). "
+						+ "On MySQL and MariaDB, the open transaction can also belong to a neighboring key, unless it "
+						+ "uses READ COMMITTED")
 					.formatted(resource, this.claimTimeout.toMillis()),
 				cause, true);
 	}

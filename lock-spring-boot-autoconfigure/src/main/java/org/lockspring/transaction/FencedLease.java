@@ -150,10 +150,11 @@ final class FencedLease implements TransactionSynchronization {
 	}
 
 	/**
-	 * Refuse another acquisition of the key if it cannot help this transaction.
+	 * Refuse another acquisition of the key in a transaction that cannot succeed. After a
+	 * {@link TransactionConflict}, that conflict is thrown again.
 	 * @throws LockLostException if this lease has ended, so that nothing can commit
 	 */
-	void requireProspect() {
+	void checkReacquisition() {
 		if (this.status.filter(TransactionStatus::isCompleted).isPresent()) {
 			return;
 		}

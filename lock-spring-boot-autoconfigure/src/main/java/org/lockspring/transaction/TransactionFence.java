@@ -140,11 +140,15 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	 * <p>
 	 * A transaction keeps the row of its claim even if it does not keep the lock, and the
 	 * next holder waits for that row. The transaction must not wait for that holder.
+	 * @throws org.springframework.dao.CannotAcquireLockException if the open transaction
+	 * was refused this key before, because of its snapshot or a deadlock
+	 * @throws LockLostException if the open transaction has claimed this key for a lease
+	 * that has ended
 	 */
 	@Override
 	public void acquiring(LockRequest request) {
 		if (request.mode() == LockMode.CORRECTNESS && TransactionState.isOpen()) {
-			FencedLeases.latest(request.key()).forEach(FencedLease::requireProspect);
+			FencedLeases.latest(request.key()).forEach(FencedLease::checkReacquisition);
 		}
 	}
 

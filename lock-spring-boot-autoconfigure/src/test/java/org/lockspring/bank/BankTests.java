@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @UsesServer("redis")
 class BankTests {
 
-	/** The number of requests for each backend and database. */
+	/** The nested requests of each setup. A quarter as many plain ones precede them. */
 	private static final int REQUESTS = Integer.getInteger("bank.requests", 500);
 
 	private static final long SEED = Long.getLong("bank.seed", 1);
@@ -39,23 +39,22 @@ class BankTests {
 
 	private static void check(String platform, String backend) {
 		try (Bank bank = new Bank(platform, backend)) {
-			Outcomes outcomes = bank.run(SEED - 1, Mix.PLAIN, REQUESTS / 5);
+			Outcomes outcomes = bank.run(SEED - 1, Mix.PLAIN, REQUESTS / 4);
 			assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).as("plain calls alone").containsOnly("done");
 
-			bank.run(SEED, Mix.NESTED, 2 * REQUESTS / 5);
+			bank.run(SEED, Mix.NESTED, REQUESTS / 2);
 			System.out.printf("Bank: %s on %s, seed %d%n%s", backend, platform, SEED, outcomes.describe());
 			assertThat(bank.violations()).as("without faults").isEmpty();
 			List<String> plain = outcomes.of(Call::readsNothingBeforeItsLastLock);
 			if (platform.equals("mysql") && !backend.equals("transaction")) {
-				// They can wait behind nested calls that wait for a gap: see
-				// docs/guarantees.md
+				// A gap lock between nested calls can delay plain ones: see guarantees.md
 				assertThat(plain).doesNotContain(Outcomes.OLD_SNAPSHOT);
 			}
 			else {
 				assertThat(plain).containsOnly("done");
 			}
 
-			bank.run(SEED + 1, Mix.ROBBED, 2 * REQUESTS / 5);
+			bank.run(SEED + 1, Mix.ROBBED, REQUESTS / 2);
 			System.out.printf("Bank: %s on %s, including %d stolen locks%n%s", backend, platform, outcomes.robberies(),
 					outcomes.describe());
 			assertThat(bank.violations()).as("with stolen locks").isEmpty();

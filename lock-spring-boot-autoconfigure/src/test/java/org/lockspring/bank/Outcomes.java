@@ -75,7 +75,7 @@ final class Outcomes {
 		return this.calls.keySet()
 			.stream()
 			.filter(filter)
-			.map((call) -> this.failures.getOrDefault(call.id(), "done"))
+			.map((call) -> (this.calls.get(call) == Outcome.DONE) ? "done" : this.failures.getOrDefault(call.id(), "?"))
 			.toList();
 	}
 
