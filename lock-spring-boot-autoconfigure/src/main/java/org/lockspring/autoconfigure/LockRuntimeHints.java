@@ -39,6 +39,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
 				MemberCategory.ACCESS_DECLARED_FIELDS);
+		reflection.registerTypeIfPresent(classLoader, "org.hibernate.persister.entity.AbstractEntityPersister",
+				MemberCategory.ACCESS_DECLARED_FIELDS);
 		reflection.registerType(ReflectiveMethodInvocation.class, MemberCategory.ACCESS_DECLARED_FIELDS);
 		reflection.registerType(LockRetryPredicate.class, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);

@@ -14,7 +14,6 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.hibernate.Hibernate;
-import org.hibernate.StatelessSession;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.collection.spi.PersistentIdentifierBag;
 import org.hibernate.engine.spi.CollectionEntry;
@@ -22,6 +21,8 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
+
+import org.springframework.util.Assert;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -55,7 +56,7 @@ final class LoadedCollection {
 	 * @param row the copy of the collection's owner in {@code reader}
 	 */
 	@SuppressWarnings("removal") // the mapping model has no Type for the keys of a map
-	LoadedCollection(StoredValues values, PersistentCollection<?> collection, StatelessSession reader, Object row) {
+	LoadedCollection(StoredValues values, PersistentCollection<?> collection, RowReader reader, Object row) {
 		this.values = values;
 
 		this.collection = collection;
@@ -70,21 +71,29 @@ final class LoadedCollection {
 		this.replaced = !(value instanceof PersistentCollection<?> present
 				&& this.entry.equals(values.session().getPersistenceContextInternal().getCollectionEntry(present)));
 		this.current = Hibernate.isInitialized(value) ? elements(value) : List.of();
-		List<Element> snapshot = (this.entry.getSnapshot() != null) ? elements(this.entry.getSnapshot()) : this.current;
+		Object original = this.entry.getSnapshot();
+		Assert.state(original != null || !(this.replaced || collection.isDirty()),
+				() -> "The read-only collection '%s' has been changed".formatted(path));
+		List<Element> snapshot = (original != null) ? elements(original) : this.current;
 		Object rows = owners.getPropertyValue(row, path);
 		reader.fetch(rows);
 		List<Element> found = elements(rows);
 		// The snapshot includes what was added while the collection was still lazy
 		OwningSide side = new OwningSide(values, this.owner);
-		this.known = withoutSurplus(snapshot, found, (element) -> side.isPending(element.value()));
-		this.stored = withoutSurplus(found, snapshot,
-				(element) -> side.isPending(values.managed(this.type, element.value())));
+		boolean inverse = this.persister.isInverse();
+		this.known = withoutSurplus(snapshot, found, (element) -> inverse && side.isPending(element.value()));
+		this.stored = withoutSurplus(found, snapshot, (element) -> inverse
+				? side.isPending(values.managed(this.type, element.value())) : isInsertedEarly(element));
 	}
 
-	/** On an inverse side, drop the surplus elements that a pending change explains. */
+	/** Drop the surplus elements that a pending change explains. */
 	private List<Element> withoutSurplus(List<Element> these, List<Element> those, Predicate<Element> pending) {
-		return this.persister.isInverse() ? without(these, without(these, those).stream().filter(pending).toList())
-				: these;
+		return without(these, without(these, those).stream().filter(pending).toList());
+	}
+
+	/** A new child can get its row before the flush that updates the collection. */
+	private boolean isInsertedEarly(Element row) {
+		return this.persister.isOneToMany() && new Pool(this.current, false).take(row) != null;
 	}
 
 	boolean isChanged() {
@@ -96,6 +105,10 @@ final class LoadedCollection {
 			.getFactory()
 			.getCache()
 			.evictCollectionData(this.persister.getRole(), this.entry.getLoadedKey());
+	}
+
+	boolean isFilteredAndEager() {
+		return !this.persister.isLazy() && this.persister.isAffectedByEnabledFilters(this.values.session());
 	}
 
 	boolean isStale() {

@@ -10,6 +10,7 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.type.CollectionType;
+import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,12 @@ record OwningSide(StoredValues values, Object target) {
 	}
 
 	private boolean isPending(Type type, @Nullable Object known, @Nullable Object current) {
+		if (type instanceof ComponentType embedded) {
+			@Nullable Object[] before = embedded.getPropertyValues(known, this.values.session());
+			@Nullable Object[] now = embedded.getPropertyValues(current, this.values.session());
+			return IntStream.range(0, embedded.getSubtypes().length)
+				.anyMatch((i) -> isPending(embedded.getSubtypes()[i], before[i], now[i]));
+		}
 		if (type instanceof CollectionType plural && current instanceof PersistentCollection<?> links) {
 			Type element = plural.getElementType(this.values.session().getFactory());
 			return links.isDirty() && links.wasInitialized()
@@ -53,7 +60,7 @@ record OwningSide(StoredValues values, Object target) {
 	}
 
 	private boolean isTarget(Type type, @Nullable Object value) {
-		return type.isEntityType() && type.getReturnedClass().isInstance(this.target)
+		return type.isEntityType() && !StoredValues.isAbsent(value) && type.getReturnedClass().isInstance(this.target)
 				&& this.values.isSame(type, this.target, value);
 	}
 

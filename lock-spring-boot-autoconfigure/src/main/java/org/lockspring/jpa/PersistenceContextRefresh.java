@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.hibernate.ConnectionAcquisitionMode;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
-import org.hibernate.resource.jdbc.spi.PhysicalConnectionHandlingMode;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
@@ -41,15 +41,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * persistence context are compared with the database, with one query for each type and
  * one for each collection. What is unchanged there is not touched. What is stale is
  * refreshed, unless that could lose a change of the caller: then the lock is refused.
- * Under the lock, the persistence context does not read from the second-level cache.
+ * What cannot be compared stays as it is: a newer version then refuses the lock, and
+ * without a version, a {@code CORRECTNESS} lock logs one warning for the type. Under the
+ * lock, the persistence context does not read from the second-level cache.
  * <p>
  * Outside a transaction, the persistence context returns its connection to the pool
  * before the caller waits for a lock, and when it has read the entities again. Otherwise,
  * waiting callers could hold all connections, and leave none for the holder of the lock,
  * or for the statements of this library.
  * <p>
- * This class supports Hibernate. It does not refresh an extended or suspended persistence
- * context, which is not bound to the thread.
+ * This class supports Hibernate 6.6 to 7.4. It does not refresh an extended or suspended
+ * persistence context, which is not bound to the thread.
  *
  * @since 0.1.0
  */
@@ -111,7 +113,7 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	 */
 	private static void returnConnection(EventSource session) {
 		LogicalConnectionImplementor connection = session.getJdbcCoordinator().getLogicalConnection();
-		if (connection.getConnectionHandlingMode() == PhysicalConnectionHandlingMode.DELAYED_ACQUISITION_AND_HOLD
+		if (connection.getConnectionHandlingMode().getAcquisitionMode() == ConnectionAcquisitionMode.AS_NEEDED
 				&& connection.isPhysicallyConnected() && !session.isTransactionInProgress()
 				&& !connection.getResourceRegistry().hasRegisteredResources()) {
 			connection.manualDisconnect();
@@ -220,7 +222,8 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	}
 
 	private ManagedEntities entities(EventSource session, LockLease lease) {
-		return new ManagedEntities(session, LockRequest.describe(lease.key()), this.reported);
+		return new ManagedEntities(session,
+				new EntityReports(LockRequest.describe(lease.key()), lease.mode(), this.reported));
 	}
 
 	private static List<EventSource> sessions() {

@@ -36,7 +36,7 @@ final class ReplacedValues implements SessionEventListener {
 
 	void watch(BooleanSupplier isUnchanged) {
 		if (this.unchanged.isEmpty()) {
-			this.values.session().addEventListeners(this);
+			this.values.session().getEventListenerManager().addListener(this);
 		}
 		this.unchanged.add(isUnchanged);
 	}

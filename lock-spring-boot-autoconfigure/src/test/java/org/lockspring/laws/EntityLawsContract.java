@@ -290,4 +290,15 @@ abstract class EntityLawsContract {
 		application.inView(() -> request.accept(application, application.session().find(Cart.class, 1L)));
 	}
 
+	@Test
+	void changeOfAReadOnlyCollectionIsNotUndone() {
+		inRequest((application, cart) -> {
+			application.session().clear();
+			application.session().setDefaultReadOnly(true);
+			List<String> notes = application.session().find(Buyer.class, 1L).profile.notes;
+			notes.add("n3");
+			application.methods().efficiency(() -> assertThat(notes).contains("n3"));
+		});
+	}
+
 }

@@ -297,7 +297,7 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 
 	/** Hibernate keeps no snapshot that tells such a change from stale state. */
 	private static boolean changesReadOnly(Program<Step> program) {
-		return program.has(Mapping.READ_ONLY) && program.has(Step.CHANGE, Step.CHANGE_KEPT);
+		return program.has(Mapping.READ_ONLY, Mapping.IMMUTABLE) && program.has(Step.CHANGE, Step.CHANGE_KEPT);
 	}
 
 	/** Return whether a lock follows a write that bypassed the persistence context. */

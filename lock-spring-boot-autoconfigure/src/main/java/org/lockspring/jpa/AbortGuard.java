@@ -1,0 +1,103 @@
+package org.lockspring.jpa;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
+import java.sql.SQLRecoverableException;
+import java.sql.SQLTransientException;
+import java.sql.Statement;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+import org.hibernate.dialect.CockroachDialect;
+import org.hibernate.dialect.Dialect;
+import org.hibernate.dialect.PostgreSQLDialect;
+import org.hibernate.event.spi.EventSource;
+
+/**
+ * Keeps a failed read from aborting the caller's transaction, as it would on PostgreSQL.
+ * Without a transaction, the reads get one there, because large objects need it.
+ */
+final class AbortGuard implements AutoCloseable {
+
+	/** Unlike {@code Connection.setSavepoint}, SQL also works under JTA. */
+	private static final String SAVEPOINT = "SAVEPOINT lock_refresh";
+
+	/** Connection, rollback, resources, lock timeout and cancellation. */
+	private static final String OUTAGES = "(08|40|53|55|57|70|HYT).*";
+
+	private final EventSource session;
+
+	private final Connection connection;
+
+	private final boolean active;
+
+	private boolean ownTransaction;
+
+	AbortGuard(EventSource session, Connection connection) {
+		Dialect dialect = session.getJdbcServices().getDialect();
+		this.session = session;
+		this.connection = connection;
+		this.active = dialect instanceof PostgreSQLDialect || dialect instanceof CockroachDialect;
+		run(() -> {
+			this.ownTransaction = connection.getAutoCommit();
+			if (this.ownTransaction) {
+				connection.setAutoCommit(false);
+			}
+			else {
+				execute(SAVEPOINT);
+			}
+		});
+	}
+
+	/**
+	 * Make the connection usable after a failed read. A failure of the database itself is
+	 * thrown instead: it says nothing about the entity, may have rolled back the
+	 * transaction, and a retry can succeed.
+	 */
+	void recover(Throwable failure) {
+		if (failure instanceof RuntimeException thrown && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+			.anyMatch((cause) -> cause instanceof SQLException sql && isOutage(sql))) {
+			throw thrown;
+		}
+		run(this.ownTransaction ? this.connection::rollback : () -> execute("ROLLBACK TO " + SAVEPOINT));
+	}
+
+	private static boolean isOutage(SQLException failure) {
+		return failure instanceof SQLTransientException || failure instanceof SQLRecoverableException
+				|| failure instanceof SQLNonTransientConnectionException
+				|| String.valueOf(failure.getSQLState()).matches(OUTAGES);
+	}
+
+	@Override
+	public void close() {
+		run(this.ownTransaction ? () -> this.connection.setAutoCommit(true) : () -> execute("RELEASE " + SAVEPOINT));
+	}
+
+	private void execute(String sql) throws SQLException {
+		try (Statement statement = this.connection.createStatement()) {
+			statement.execute(sql);
+		}
+	}
+
+	private void run(Step step) {
+		try {
+			// A session may return its connection after each statement
+			if (this.active && !this.connection.isClosed()) {
+				step.run();
+			}
+		}
+		catch (SQLException ex) {
+			throw this.session.getJdbcServices()
+				.getSqlExceptionHelper()
+				.convert(ex, "The entities cannot be compared with the database");
+		}
+	}
+
+	private interface Step {
+
+		void run() throws SQLException;
+
+	}
+
+}

@@ -1,0 +1,55 @@
+package org.lockspring.jpa;
+
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.event.spi.EventSource;
+import org.hibernate.persister.entity.EntityPersister;
+
+import org.springframework.dao.OptimisticLockingFailureException;
+
+/**
+ * An entity in a persistence context, and what a lock does if it cannot refresh it.
+ *
+ * @param session the session of the persistence context
+ * @param entity the entity
+ * @param entry what the session knows about it
+ * @param reports the reports of the lock
+ */
+record ManagedEntity(EventSource session, Object entity, EntityEntry entry, EntityReports reports) {
+
+	EntityPersister persister() {
+		return this.entry.getPersister();
+	}
+
+	EntityState state() {
+		return new EntityState(this.session, this.entity, this.entry);
+	}
+
+	/**
+	 * Leave a row alone that may be stale: let its version decide, or report that it has
+	 * none.
+	 * @throws OptimisticLockingFailureException if the version has changed
+	 */
+	void leaveAlone(RowReader reader, String reason) {
+		if (!persister().isVersioned()) {
+			this.reports.leftAlone(this.entry.getEntityName(), reason);
+		}
+		else if (!persister().getVersionType().isEqual(this.entry.getVersion(), reader.version(this.entry))) {
+			evictFromCache();
+			throw refusal("its version has changed since. It cannot be refreshed, because " + reason);
+		}
+	}
+
+	/** Otherwise, every retry of a refused request would read the same stale state. */
+	void evictFromCache() {
+		this.session.getFactory().getCache().evictEntityData(this.entry.getEntityName(), this.entry.getId());
+	}
+
+	OptimisticLockingFailureException refusal(String cause) {
+		return new OptimisticLockingFailureException(this.reports.refusal(this.entry, cause));
+	}
+
+	ReplacedValues refusalAtFlush(String cause) {
+		return new ReplacedValues(new StoredValues(this.session), this.reports.refusal(this.entry, cause));
+	}
+
+}

@@ -1,0 +1,166 @@
+package org.lockspring.jpa;
+
+import java.sql.Connection;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+import jakarta.persistence.criteria.CriteriaQuery;
+import jakarta.persistence.criteria.Predicate;
+import jakarta.persistence.criteria.Root;
+import org.hibernate.CacheMode;
+import org.hibernate.Filter;
+import org.hibernate.Hibernate;
+import org.hibernate.StatelessSession;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.hibernate.event.spi.EventSource;
+import org.hibernate.internal.FilterImpl;
+import org.hibernate.jpa.SpecHints;
+import org.hibernate.metamodel.mapping.EntityIdentifierMapping;
+import org.hibernate.persister.entity.EntityPersister;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads copies of a session's entities on its connection. A stateless session does that,
+ * because it neither flushes nor calls entity callbacks. It shares no transaction state
+ * with the caller's session, which a failed read would mark for rollback.
+ */
+final class RowReader implements AutoCloseable {
+
+	/** Databases limit the parameters of a statement. */
+	private static final int BATCH = 500;
+
+	private final Map<EntityKey, Object> rows = new HashMap<>();
+
+	private final EventSource session;
+
+	private final StatelessSession reader;
+
+	private final SharedSessionContractImplementor internals;
+
+	private final AbortGuard guard;
+
+	@SuppressWarnings({ "deprecation", "removal" }) // Hibernate 6.6 has no other methods
+	RowReader(EventSource session) {
+		Connection connection = session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection();
+		this.session = session;
+		this.reader = session.getFactory()
+			.withStatelessOptions()
+			.connection(connection)
+			.tenantIdentifier(session.getTenantIdentifierValue())
+			.statementInspector(session.getJdbcSessionContext().getStatementInspector())
+			.openStatelessSession();
+		this.internals = (SharedSessionContractImplementor) this.reader;
+		if (this.internals.getCacheMode() != CacheMode.IGNORE) {
+			this.internals.setCacheMode(CacheMode.IGNORE);
+		}
+		session.getFactory().getDefinedFilterNames().forEach(this::copyFilter);
+		this.guard = new AbortGuard(session, connection);
+	}
+
+	/** Without the caller's filters, a filtered collection would look stale. */
+	private void copyFilter(String name) {
+		if (!(this.session.getEnabledFilter(name) instanceof FilterImpl filter)) {
+			this.internals.disableFilter(name);
+			return;
+		}
+		Filter copy = this.internals.enableFilter(name);
+		filter.getParameters().forEach((parameter, value) -> {
+			if (value instanceof Collection<?> list) {
+				copy.setParameterList(parameter, list);
+			}
+			else {
+				copy.setParameter(parameter, value);
+			}
+		});
+	}
+
+	/** Read many rows with few queries, so that {@link #row} needs none. */
+	void prefetch(EntityPersister persister, List<Object> ids) {
+		if (CustomLoad.hasLoader(persister)) {
+			return; // a query would bypass it
+		}
+		for (int from = 0; from < ids.size(); from += BATCH) {
+			for (Object row : query(persister.getMappedClass(),
+					ids.subList(from, Math.min(ids.size(), from + BATCH)))) {
+				this.rows.put(this.session.generateEntityKey(persister.getIdentifier(row, this.internals), persister),
+						row);
+			}
+		}
+	}
+
+	private <T> List<T> query(Class<T> type, List<Object> ids) {
+		CriteriaQuery<T> query = this.reader.getCriteriaBuilder().createQuery(type);
+		Root<T> root = query.from(type);
+		query.where(hasId(root, ids));
+		// The empty graph leaves out eager associations, which have their own turn
+		return this.reader.createQuery(query)
+			.setHint(SpecHints.HINT_SPEC_FETCH_GRAPH, this.reader.createEntityGraph(type))
+			.getResultList();
+	}
+
+	/** Return a copy of an entity, or {@code null} if {@code find} would not find it. */
+	@Nullable Object row(EntityEntry entry) {
+		Object row = this.rows.get(entry.getEntityKey());
+		return (row != null) ? Hibernate.unproxy(row) : find(entry);
+	}
+
+	/** Read a new copy as {@code find} does, with its eager associations. */
+	@Nullable Object find(EntityEntry entry) {
+		// Hibernate loads into a composite id, which can be the entity itself
+		Object id = new StoredValues(this.internals).adopt(entry.getPersister().getIdentifierType(), entry.getId(),
+				null);
+		clear();
+		return Hibernate.unproxy(this.reader.get(entry.getEntityName(), id));
+	}
+
+	/** Read an attribute that bytecode enhancement loads lazily. */
+	@Nullable Object attribute(EntityEntry entry, String name) {
+		CriteriaQuery<Object> query = this.reader.getCriteriaBuilder().createQuery();
+		Root<?> root = query.from(entry.getPersister().getMappedClass());
+		query.select(root.get(name)).where(hasId(root, List.of(entry.getId())));
+		return this.reader.createQuery(query).uniqueResult();
+	}
+
+	private static Predicate hasId(Root<?> root, List<Object> ids) {
+		return root.get(EntityIdentifierMapping.ID_ROLE_NAME).in(ids);
+	}
+
+	/** Return the state of a row, even if a restriction hides it. */
+	Object @Nullable [] columns(EntityEntry entry) {
+		return entry.getPersister().getDatabaseSnapshot(entry.getId(), this.internals);
+	}
+
+	/** Return the stored version, or {@code null} if the row is gone. */
+	@Nullable Object version(EntityEntry entry) {
+		return entry.getPersister().getCurrentVersion(entry.getId(), this.internals);
+	}
+
+	/** Load a collection of a copy. */
+	void fetch(@Nullable Object collection) {
+		clear();
+		this.reader.fetch(collection);
+	}
+
+	/** Prepare for the next read after a failure, or throw an outage. */
+	void recover(Throwable failure) {
+		this.guard.recover(failure);
+		clear();
+	}
+
+	/** A stateless session does not always forget what it has read. */
+	private void clear() {
+		this.internals.getPersistenceContextInternal().clear();
+	}
+
+	@Override
+	public void close() {
+		try (this.guard) {
+			this.reader.close();
+		}
+	}
+
+}
