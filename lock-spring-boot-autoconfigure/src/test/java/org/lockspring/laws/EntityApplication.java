@@ -45,6 +45,11 @@ record EntityApplication(ConfigurableApplicationContext context) implements Auto
 		.toList();
 
 	static EntityApplication start(Database database, Backend backend, String... more) {
+		return start(Beans.class, database, backend, more);
+	}
+
+	/** Start an application with other entities, whose rows {@link #reset} ignores. */
+	static EntityApplication start(Class<?> beans, Database database, Backend backend, String... more) {
 		List<String> properties = new ArrayList<>(database.create());
 		properties.addAll(switch (backend) {
 			case DISABLED -> List.of("lock.enabled=false");
@@ -53,7 +58,7 @@ record EntityApplication(ConfigurableApplicationContext context) implements Auto
 			case JDBC -> List.of("lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc");
 			case TRANSACTION -> List.of("lock.efficiency.backend=memory", "lock.correctness.backend=transaction");
 		});
-		return new EntityApplication(new SpringApplicationBuilder(Beans.class).web(WebApplicationType.NONE)
+		return new EntityApplication(new SpringApplicationBuilder(beans).web(WebApplicationType.NONE)
 			.properties("spring.jpa.hibernate.ddl-auto=create-only", "lock.wait-time=0s", "spring.main.banner-mode=off",
 					"spring.data.jpa.repositories.enabled=false", "spring.data.redis.repositories.enabled=false",
 					"spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED",
