@@ -68,7 +68,7 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnClass(TransactionExecutionListener.class)
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ LockFencingAutoConfiguration.TransactionFenceRegistrar.class, AutoCommitFencing.class,
-		JdbcTablesConfiguration.class })
+		JdbcTablesConfiguration.class, JpaProviderCheck.class })
 public final class LockFencingAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
