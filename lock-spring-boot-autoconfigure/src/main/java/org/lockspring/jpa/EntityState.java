@@ -112,8 +112,13 @@ final class EntityState {
 	 * Return whether the caller has changed a read-only entity, as far as that shows
 	 * without a snapshot. A flush still cascades through such a change.
 	 */
+	boolean isChangedInMemoryOnly(@Nullable Object[] row) {
+		return attributes().anyMatch((i) -> isChangedInMemoryOnly(i, row));
+	}
+
 	private boolean isChangedInMemoryOnly(int attribute, @Nullable Object[] row) {
-		if (!isReadOnly() || !isUpdatable(attribute)) {
+		if (!isReadOnly() || !isUpdatable(attribute)
+				|| this.values.isStored(this.types[attribute], this.current[attribute], row[attribute])) {
 			return false;
 		}
 		if (this.types[attribute].isEntityType()

@@ -82,8 +82,8 @@ final class LoadedCollection {
 		OwningSide side = new OwningSide(values, this.owner);
 		boolean inverse = this.persister.isInverse();
 		this.known = withoutSurplus(snapshot, found, (element) -> inverse && side.isPending(element.value()));
-		this.stored = withoutSurplus(found, snapshot, (element) -> inverse
-				? side.isPending(values.managed(this.type, element.value())) : isInsertedEarly(element));
+		this.stored = withoutSurplus(found, snapshot, (element) -> isInsertedEarly(element)
+				|| (inverse && side.isPending(values.managed(this.type, element.value()))));
 	}
 
 	/** Drop the surplus elements that a pending change explains. */

@@ -78,7 +78,7 @@ final class LoadedEntity {
 				.refusal("it has changed in the database since. A refresh could lose the caller's changes");
 		}
 		// @PostLoad must not take a pending change for stored state
-		boolean postLoad = !changed
+		boolean postLoad = !changed && !this.state.isChangedInMemoryOnly(stored)
 				&& collections.stream().filter(LoadedCollection::isChanged).allMatch(staleCollections::contains);
 		return () -> refresh(stale, stored, staleCollections, newerRow, postLoad);
 	}

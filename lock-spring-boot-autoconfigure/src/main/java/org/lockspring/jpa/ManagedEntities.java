@@ -49,8 +49,7 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 		try (RowReader reader = new RowReader(this.session)) {
 			types.forEach((persister, entities) -> {
 				// After a failure, each row is read by itself
-				attempt(reader, () -> reader.prefetch(persister,
-						entities.stream().map((managed) -> managed.entry().getId()).toList()));
+				attempt(reader, () -> reader.prefetch(persister, entities.stream().map(ManagedEntity::entry).toList()));
 				for (ManagedEntity managed : entities) {
 					List<PersistentCollection<?>> own = collections.getOrDefault(managed.entity(), List.of());
 					attempt(reader, () -> refreshes.add(new LoadedEntity(managed).compare(reader, own)))

@@ -5,11 +5,9 @@ import java.util.Collection;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
@@ -24,6 +22,7 @@ import org.hibernate.type.CollectionType;
 import org.hibernate.type.CompositeType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.util.CollectionUtils;
 
 /**
@@ -171,19 +170,11 @@ final class PendingChanges {
 		if (left.content() == right.content() || !left.isBasic() || !right.isBasic() || type != right.type()) {
 			return left.content() == right.content();
 		}
-		try {
-			// The class of a converted value may have no equals
-			return type.isEqual(left.content(), right.content())
-					|| Objects.deepEquals(type.disassemble(left.content(), this.session, null),
-							type.disassemble(right.content(), this.session, null));
-		}
-		catch (RuntimeException ex) {
-			return false; // a LOB, for example, cannot be disassembled
-		}
+		return new StoredValues(this.session).isSame(type, left.content(), right.content());
 	}
 
 	private static boolean isFetched(Object content) {
-		return !LazyPropertyInitializer.UNFETCHED_PROPERTY.equals(content);
+		return !StoredValues.isUnfetched(content);
 	}
 
 	/** A basic value, or a reference that is compared by identity. */

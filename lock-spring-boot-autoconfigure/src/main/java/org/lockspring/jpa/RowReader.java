@@ -3,8 +3,10 @@ package org.lockspring.jpa;
 import java.sql.Connection;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import jakarta.persistence.criteria.CriteriaQuery;
 import jakarta.persistence.criteria.Predicate;
@@ -34,6 +36,9 @@ final class RowReader implements AutoCloseable {
 	private static final int BATCH = 500;
 
 	private final Map<EntityKey, Object> rows = new HashMap<>();
+
+	/** The types of which {@link #rows} has every row that still exists. */
+	private final Set<EntityPersister> complete = new HashSet<>();
 
 	private final EventSource session;
 
@@ -79,16 +84,24 @@ final class RowReader implements AutoCloseable {
 	}
 
 	/** Read many rows with few queries, so that {@link #row} needs none. */
-	void prefetch(EntityPersister persister, List<Object> ids) {
-		if (CustomLoad.hasLoader(persister)) {
-			return; // a query would bypass it
+	void prefetch(EntityPersister persister, List<EntityEntry> entries) {
+		// A query would bypass a loader, and cannot tell two mappings of a class apart
+		if (CustomLoad.hasLoader(persister)
+				|| !persister.getEntityName().equals(persister.getMappedClass().getName())) {
+			return;
 		}
+		List<Object> ids = entries.stream().map(EntityEntry::getId).toList();
+		Map<EntityKey, Object> found = new HashMap<>();
 		for (int from = 0; from < ids.size(); from += BATCH) {
-			for (Object row : query(persister.getMappedClass(),
-					ids.subList(from, Math.min(ids.size(), from + BATCH)))) {
-				this.rows.put(this.session.generateEntityKey(persister.getIdentifier(row, this.internals), persister),
-						row);
-			}
+			query(persister.getMappedClass(), ids.subList(from, Math.min(ids.size(), from + BATCH)))
+				.forEach((row) -> found
+					.put(this.session.generateEntityKey(persister.getIdentifier(row, this.internals), persister), row));
+		}
+		this.rows.putAll(found);
+		// The database may spell an id differently, and filters apply to queries only
+		entries.forEach((entry) -> found.remove(entry.getEntityKey()));
+		if (found.isEmpty() && !persister.isAffectedByEnabledFilters(this.session.getLoadQueryInfluencers(), false)) {
+			this.complete.add(persister);
 		}
 	}
 
@@ -105,7 +118,7 @@ final class RowReader implements AutoCloseable {
 	/** Return a copy of an entity, or {@code null} if {@code find} would not find it. */
 	@Nullable Object row(EntityEntry entry) {
 		Object row = this.rows.get(entry.getEntityKey());
-		return (row != null) ? Hibernate.unproxy(row) : find(entry);
+		return (row != null || this.complete.contains(entry.getPersister())) ? Hibernate.unproxy(row) : find(entry);
 	}
 
 	/** Read a new copy as {@code find} does, with its eager associations. */

@@ -71,8 +71,12 @@ record StoredValues(SharedSessionContractImplementor session) {
 			return allParts(embedded, first, second,
 					(i, one, other) -> isRepeatable(embedded.getSubtypes()[i], one, other));
 		}
+		if (type.isAssociationType()) {
+			// Without an id, an entity cannot be recognized
+			return second == null || type.isCollectionType() || isAbsent(second) || id(type, second) != null;
+		}
 		// A plain value can only differ because someone has written in between
-		return type.isAssociationType() || isPlain(type) || isSame(type, first, second);
+		return isPlain(type) || isSame(type, first, second);
 	}
 
 	/** Return whether a type is one of the JDK's texts, numbers or times, or an enum. */
@@ -114,15 +118,15 @@ record StoredValues(SharedSessionContractImplementor session) {
 
 	/** The class of a converted value or of a JSON document may have no equals. */
 	private boolean haveSameColumn(Type type, Object one, Object other) {
-		if (type instanceof BasicType<?> basic && basic.getValueConverter() != null) {
-			return Objects.deepEquals(basic.convertToRelationalValue(one), basic.convertToRelationalValue(other));
-		}
 		try {
+			if (type instanceof BasicType<?> basic && basic.getValueConverter() != null) {
+				return Objects.deepEquals(basic.convertToRelationalValue(one), basic.convertToRelationalValue(other));
+			}
 			return Objects.deepEquals(type.disassemble(one, this.session, null),
 					type.disassemble(other, this.session, null));
 		}
 		catch (RuntimeException ex) {
-			return false; // a type that cannot be cached
+			return false; // a LOB, or a value that its converter refuses
 		}
 	}
 

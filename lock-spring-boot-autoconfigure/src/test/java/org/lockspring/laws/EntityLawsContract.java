@@ -15,12 +15,14 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.carts.Carts;
 import org.lockspring.carts.Carts.Buyer;
 import org.lockspring.carts.Carts.Cart;
 import org.lockspring.carts.Carts.Item;
 import org.lockspring.carts.Carts.Label;
 import org.lockspring.carts.Mapping;
 import org.lockspring.laws.EntityPrograms.Backend;
+
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -288,6 +290,20 @@ abstract class EntityLawsContract {
 		EntityApplication application = this.programs.application(Backend.DISABLED);
 		application.reset();
 		application.inView(() -> request.accept(application, application.session().find(Cart.class, 1L)));
+	}
+
+	@Test
+	void postLoadDoesNotSeeTheChangeOfAReadOnlyEntity() {
+		inRequest((application, cart) -> {
+			Buyer buyer = (Buyer) Hibernate.unproxy(application.session().find(Buyer.class, 1L));
+			assertThat(buyer.profile.notes).hasSize(2);
+			application.session().setReadOnly(buyer, true);
+			buyer.amount(2);
+			int loads = Carts.loads.get();
+			application.jdbc().update("INSERT INTO buyer_notes (buyer_id, notes) VALUES (1, 'n3')");
+			application.methods().efficiency(() -> assertThat(buyer.profile.notes).hasSize(3));
+			assertThat(Carts.loads).hasValue(loads);
+		});
 	}
 
 	@Test
