@@ -75,9 +75,7 @@ final class LoadedCollection {
 		Assert.state(original != null || !(this.replaced || collection.isDirty()),
 				() -> "The read-only collection '%s' has been changed".formatted(path));
 		List<Element> snapshot = (original != null) ? elements(original) : this.current;
-		Object rows = owners.getPropertyValue(row, path);
-		reader.fetch(rows);
-		List<Element> found = elements(rows);
+		List<Element> found = elements(reader.collection(this.entry, row, owners.getPropertyValue(row, path)));
 		// The snapshot includes what was added while the collection was still lazy
 		OwningSide side = new OwningSide(values, this.owner);
 		boolean inverse = this.persister.isInverse();

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 import jakarta.persistence.criteria.CriteriaQuery;
@@ -15,6 +16,8 @@ import org.hibernate.CacheMode;
 import org.hibernate.Filter;
 import org.hibernate.Hibernate;
 import org.hibernate.StatelessSession;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
@@ -22,7 +25,9 @@ import org.hibernate.event.spi.EventSource;
 import org.hibernate.internal.FilterImpl;
 import org.hibernate.jpa.SpecHints;
 import org.hibernate.metamodel.mapping.EntityIdentifierMapping;
+import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,9 +128,7 @@ final class RowReader implements AutoCloseable {
 
 	/** Read a new copy as {@code find} does, with its eager associations. */
 	@Nullable Object find(EntityEntry entry) {
-		// Hibernate loads into a composite id, which can be the entity itself
-		Object id = new StoredValues(this.internals).adopt(entry.getPersister().getIdentifierType(), entry.getId(),
-				null);
+		Object id = copyOf(entry.getPersister().getIdentifierType(), entry.getId());
 		clear();
 		return Hibernate.unproxy(this.reader.get(entry.getEntityName(), id));
 	}
@@ -152,10 +155,36 @@ final class RowReader implements AutoCloseable {
 		return entry.getPersister().getCurrentVersion(entry.getId(), this.internals);
 	}
 
-	/** Load a collection of a copy. */
-	void fetch(@Nullable Object collection) {
+	/**
+	 * Return the stored elements of a collection.
+	 * @param copy the copy of its owner
+	 * @param value the attribute in that copy, which enhancement may have left out
+	 */
+	Object collection(CollectionEntry entry, Object copy, @Nullable Object value) {
+		if (value != null && value.getClass().isArray()) {
+			return value;
+		}
+		PersistentCollection<?> collection = (value instanceof PersistentCollection<?> own) ? own
+				: unloaded(entry, copy);
 		clear();
 		this.reader.fetch(collection);
+		return collection.getValue();
+	}
+
+	@SuppressWarnings("removal") // the mapping model has no Type for the key
+	private PersistentCollection<?> unloaded(CollectionEntry entry, Object owner) {
+		CollectionPersister persister = Objects.requireNonNull(entry.getLoadedPersister());
+		Object key = copyOf(persister.getKeyType(), entry.getLoadedKey());
+		PersistentCollection<?> collection = persister.getCollectionSemantics()
+			.instantiateWrapper(key, persister, this.internals);
+		collection.setSnapshot(key, persister.getRole(), null);
+		collection.setOwner(owner);
+		return collection;
+	}
+
+	/** Hibernate loads into a composite id, which can be the caller's entity itself. */
+	private @Nullable Object copyOf(Type type, @Nullable Object id) {
+		return new StoredValues(this.internals).adopt(type, id, null);
 	}
 
 	/** Prepare for the next read after a failure, or throw an outage. */

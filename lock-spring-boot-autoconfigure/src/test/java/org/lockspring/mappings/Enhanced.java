@@ -1,12 +1,17 @@
 package org.lockspring.mappings;
 
+import java.util.HashSet;
+import java.util.Set;
+import java.util.TreeSet;
+
 import jakarta.persistence.Basic;
+import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.FetchType;
 import jakarta.persistence.Id;
 import org.hibernate.Session;
 
-/** Has a lazy column. No code may name it before {@link Kind} has enhanced it. */
+/** Has lazy attributes. No code may name it before {@link Kind} has enhanced it. */
 @Entity(name = "enhanced")
 class Enhanced implements Sample {
 
@@ -15,6 +20,9 @@ class Enhanced implements Sample {
 
 	@Basic(fetch = FetchType.LAZY)
 	Integer amount;
+
+	@ElementCollection
+	Set<String> tags = new HashSet<>();
 
 	@Override
 	public int amount() {
@@ -30,7 +38,13 @@ class Enhanced implements Sample {
 	public void create(Session session, long id) {
 		this.id = id;
 		this.amount = 1;
+		this.tags.add("new");
 		session.persist(this);
+	}
+
+	@Override
+	public String describe() {
+		return this.amount + " " + new TreeSet<>(this.tags);
 	}
 
 }

@@ -36,7 +36,7 @@ public enum Kind {
 
 	AUDITED(Columns.WithHistory.class),
 
-	LAZY_COLUMN(enhance("Enhanced")),
+	LAZY_ATTRIBUTES(enhance("Enhanced")),
 
 	DERIVED_ID(Identifiers.Derived.class),
 
