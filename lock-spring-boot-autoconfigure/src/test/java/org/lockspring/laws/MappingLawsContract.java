@@ -57,6 +57,7 @@ abstract class MappingLawsContract {
 			CONVERTED_RECORD: CHANGE [ READ ]                          | transparent
 			LARGE_TEXT: LOCK [ READ ]                                  | transparent
 			FILTERED: [ READ ]                                         | transparent
+			FILTERED_PART: [ READ ]                                    | transparent
 			LAZY_ATTRIBUTES: [ READ ]                                  | transparent
 			ACCESSORS OUTER: [ READ ]                                  | transparent
 			READ_ONLY_PART PERSISTED OUTER: CHANGE [ READ ]            | transparent

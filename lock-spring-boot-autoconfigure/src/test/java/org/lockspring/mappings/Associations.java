@@ -6,6 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.Column;
+import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.Entity;
 import jakarta.persistence.FetchType;
@@ -17,6 +18,7 @@ import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
 import jakarta.persistence.Version;
+import org.hibernate.FlushMode;
 import org.hibernate.Session;
 import org.hibernate.annotations.Any;
 import org.hibernate.annotations.AnyDiscriminatorValue;
@@ -26,6 +28,7 @@ import org.hibernate.annotations.FilterDef;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
 import org.hibernate.annotations.SQLRestriction;
+import org.hibernate.jpa.HibernateHints;
 
 /** Entities whose associations are more than a foreign key. */
 final class Associations {
@@ -114,6 +117,45 @@ final class Associations {
 		@Override
 		public String describe() {
 			return amount() + " with " + this.players.size();
+		}
+
+	}
+
+	@Embeddable
+	static class Labels {
+
+		@ElementCollection(fetch = FetchType.EAGER)
+		@Filter(name = "active", condition = "names <> 'retired'")
+		Set<String> names = new HashSet<>(Set.of("current"));
+
+	}
+
+	@Entity(name = "product")
+	static class Product extends Sample.Plain {
+
+		Labels labels = new Labels();
+
+		@Override
+		public void create(Session session, long id) {
+			super.create(session, id);
+			session.flush();
+			session.createNativeMutationQuery("INSERT INTO product_names (product_id, names) VALUES (?1, 'retired')")
+				.setParameter(1, id)
+				.executeUpdate();
+		}
+
+		/** Unlike {@code find}, a query applies the filter inside an embeddable. */
+		@Override
+		public Sample find(Session session, long id) {
+			return session.createQuery("from product where id = ?1", Product.class)
+				.setParameter(1, id)
+				.setHint(HibernateHints.HINT_FLUSH_MODE, FlushMode.MANUAL)
+				.uniqueResult();
+		}
+
+		@Override
+		public String describe() {
+			return amount() + " with " + this.labels.names.size();
 		}
 
 	}

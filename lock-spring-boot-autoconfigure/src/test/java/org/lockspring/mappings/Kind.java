@@ -48,6 +48,8 @@ public enum Kind {
 
 	FILTERED(Associations.Team.class),
 
+	FILTERED_PART(Associations.Product.class),
+
 	DANGLING(Associations.Dangling.class),
 
 	ANY(Associations.WithAny.class),
