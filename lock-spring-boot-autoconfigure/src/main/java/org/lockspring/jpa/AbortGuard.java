@@ -9,10 +9,12 @@ import java.sql.Statement;
 import java.util.Objects;
 import java.util.stream.Stream;
 
+import org.hibernate.PessimisticLockException;
 import org.hibernate.dialect.CockroachDialect;
 import org.hibernate.dialect.Dialect;
 import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.event.spi.EventSource;
+import org.hibernate.exception.LockAcquisitionException;
 
 /**
  * Keeps a failed read from aborting the caller's transaction, as it would on PostgreSQL.
@@ -56,17 +58,19 @@ final class AbortGuard implements AutoCloseable {
 	 * transaction, and a retry can succeed.
 	 */
 	void recover(Throwable failure) {
-		if (failure instanceof RuntimeException thrown && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-			.anyMatch((cause) -> cause instanceof SQLException sql && isOutage(sql))) {
+		if (failure instanceof RuntimeException thrown
+				&& Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(AbortGuard::isOutage)) {
 			throw thrown;
 		}
 		run(this.ownTransaction ? this.connection::rollback : () -> execute("ROLLBACK TO " + SAVEPOINT));
 	}
 
-	private static boolean isOutage(SQLException failure) {
-		return failure instanceof SQLTransientException || failure instanceof SQLRecoverableException
-				|| failure instanceof SQLNonTransientConnectionException
-				|| String.valueOf(failure.getSQLState()).matches(OUTAGES);
+	/** Hibernate knows the vendors' codes for lock conflicts without a standard state. */
+	private static boolean isOutage(Throwable cause) {
+		return cause instanceof LockAcquisitionException || cause instanceof PessimisticLockException
+				|| cause instanceof SQLTransientException || cause instanceof SQLRecoverableException
+				|| cause instanceof SQLNonTransientConnectionException
+				|| (cause instanceof SQLException sql && String.valueOf(sql.getSQLState()).matches(OUTAGES));
 	}
 
 	@Override

@@ -9,6 +9,7 @@ import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.LockModeType;
 import org.hibernate.CacheMode;
 import org.hibernate.Hibernate;
+import org.hibernate.collection.spi.PersistentCollection;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -303,6 +304,17 @@ abstract class EntityLawsContract {
 			application.jdbc().update("INSERT INTO buyer_notes (buyer_id, notes) VALUES (1, 'n3')");
 			application.methods().efficiency(() -> assertThat(buyer.profile.notes).hasSize(3));
 			assertThat(Carts.loads).hasValue(loads);
+		});
+	}
+
+	@Test
+	void additionWhoseRowAlreadyExistsStaysPending() {
+		inRequest((application, cart) -> {
+			assertThat(cart.items).hasSize(2);
+			application.jdbc().update("INSERT INTO item (id, amount, cart_id) VALUES (3, 1, 1)");
+			cart.items.add(application.session().find(Item.class, 3L));
+			application.methods().unrelated();
+			assertThat(((PersistentCollection<?>) cart.items).isDirty()).isTrue();
 		});
 	}
 

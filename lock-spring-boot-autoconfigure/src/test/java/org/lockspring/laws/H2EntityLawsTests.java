@@ -1,10 +1,12 @@
 package org.lockspring.laws;
 
+import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.carts.Carts.Cart;
 import org.lockspring.laws.EntityPrograms.Backend;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -26,6 +28,20 @@ class H2EntityLawsTests extends EntityLawsContract {
 				Cart cart = application.session().find(Cart.class, 1L);
 				application.jdbc().update("UPDATE cart SET amount = 2");
 				application.methods().efficiency(() -> assertThat(cart.amount()).isOne());
+			});
+		}
+	}
+
+	@Test
+	void connectionOfTheComparisonIsReturnedInEveryHandlingMode() {
+		try (EntityApplication application = EntityApplication.start(Database.H2, Backend.DISABLED,
+				"spring.jpa.properties.hibernate.connection.handling_mode=DELAYED_ACQUISITION_AND_RELEASE_AFTER_TRANSACTION")) {
+			application.reset();
+			HikariDataSource pool = application.context().getBean(HikariDataSource.class);
+			application.inView(() -> {
+				application.session().find(Cart.class, 1L);
+				application.methods()
+					.efficiency(() -> assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isZero());
 			});
 		}
 	}
