@@ -70,7 +70,7 @@ final class StoredRow {
 			if (StoredValues.isUnfetched(stored[i])) {
 				stored[i] = this.reader.attribute(this.entry, persister.getPropertyNames()[i]);
 			}
-			else if (type instanceof BasicType<?> && isMadeByAccessors(copy, i, stored[i])) {
+			else if (type instanceof BasicType<?> && isMadeByAccessors(i, stored[i])) {
 				stored[i] = this.known[i];
 			}
 		}
@@ -78,19 +78,22 @@ final class StoredRow {
 	}
 
 	/** The snapshot has the column, but the copy has what its getter makes of that. */
-	private boolean isMadeByAccessors(Object copy, int attribute, @Nullable Object stored) {
+	private boolean isMadeByAccessors(int attribute, @Nullable Object stored) {
 		EntityPersister persister = this.entry.getPersister();
 		Type type = persister.getPropertyTypes()[attribute];
 		if (persister.getAttributeMapping(attribute).getPropertyAccess().getGetter().getMethod() == null
 				|| this.values.isStored(type, this.known[attribute], stored)) {
 			return false;
 		}
-		// The setter may change the old value in place
-		Object before = type.deepCopy(stored, persister.getFactory());
-		persister.setValue(copy, attribute, type.deepCopy(this.known[attribute], persister.getFactory()));
-		boolean same = this.values.isSame(type, persister.getValue(copy, attribute), before);
-		persister.setValue(copy, attribute, before);
-		return same;
+		try {
+			// An empty instance, because a setter may ignore its argument
+			Object probe = persister.instantiate(null, this.values.session());
+			persister.setValue(probe, attribute, type.deepCopy(this.known[attribute], persister.getFactory()));
+			return this.values.isSame(type, persister.getValue(probe, attribute), stored);
+		}
+		catch (RuntimeException ex) {
+			return false; // the accessors need other attributes
+		}
 	}
 
 }

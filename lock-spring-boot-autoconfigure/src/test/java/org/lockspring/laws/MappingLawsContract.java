@@ -70,6 +70,7 @@ abstract class MappingLawsContract {
 			ANY: RIVAL_DELETE [ READ ]                                 | serial
 			IMMUTABLE: RIVAL_CHANGE [ READ ]                           | serial
 			BLOB: RIVAL_CHANGE [ CHANGE ]                              | serial
+			COMPUTED: RIVAL_CHANGE [ READ ]                            | serial
 			UNMAPPED_DELETION: CHANGE RIVAL_DELETE [ ]                 | refused
 			BACK_REFERENCE: CHANGE RIVAL_DELETE [ ]                    | refused
 			MAPPED_DELETION: RIVAL_DELETE [ DELETE ]                   | refused

@@ -95,7 +95,7 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 	public Verdict check(Program<Step> program) {
 		MappingRun locked = run(program, Variant.LOCKED);
 		if (program.has(Kind.DANGLING) && program.has(Origin.PERSISTED) && program.has(Scope.OPEN_IN_VIEW)
-				&& isRefused(locked)) {
+				&& program.has(Step.CHANGE) && isRefused(locked)) {
 			// The reference that the caller has stored earlier is read as null
 			return Verdict.holds("limit: own write, refused");
 		}

@@ -178,6 +178,28 @@ final class Columns {
 
 	}
 
+	/** Its setter ignores the column. A needless write would increment the version. */
+	@Entity(name = "computed")
+	static class Computed extends Sample.Plain {
+
+		@Version
+		int version;
+
+		@Access(AccessType.PROPERTY)
+		int getTwice() {
+			return 2 * this.amount;
+		}
+
+		void setTwice(int twice) {
+		}
+
+		@Override
+		public String describe() {
+			return amount() + " in version " + this.version;
+		}
+
+	}
+
 	@Entity(name = "versioned")
 	static class Versioned extends Sample.Plain {
 

@@ -30,6 +30,8 @@ public enum Kind {
 
 	ACCESSORS(Columns.WithAccessors.class),
 
+	COMPUTED(Columns.Computed.class),
+
 	READ_ONLY_PART(Columns.WithParts.class),
 
 	VERSIONED(Columns.Versioned.class),
