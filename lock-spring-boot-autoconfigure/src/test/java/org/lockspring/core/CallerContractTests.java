@@ -85,7 +85,12 @@ class CallerContractTests {
 		// The test may advance the clock while a thread turns a time into a delay
 		@Override
 		public synchronized Future<?> schedule(long delay, Runnable task) {
-			return super.schedule(this.lastRead.get() + delay - super.now(), task);
+			long due = this.lastRead.get() + delay;
+			Future<?> alarm = super.schedule(due - super.now(), task);
+			if (due < WAIT_TIME.toNanos()) {
+				CallerContractTests.this.retryPlanned = true;
+			}
+			return alarm;
 		}
 
 		@Override
@@ -121,6 +126,10 @@ class CallerContractTests {
 	private LockLease sent;
 
 	private Runnable cancellation;
+
+	private volatile Thread callerThread;
+
+	private volatile boolean retryPlanned;
 
 	CallerContractTests(Caller caller, Locks locks) {
 		this.caller = caller;
@@ -262,6 +271,8 @@ class CallerContractTests {
 			.stream()
 			.filter((lock) -> lock.heldBy() != null && lock.remaining().equals(WAIT_TIME))
 			.count() == permits);
+		// An alarm that is set after the last advance would never ring
+		soon().until(() -> this.retryPlanned);
 		assertThat(held()).hasSameSizeAs(busy);
 		return busy;
 	}
@@ -270,6 +281,11 @@ class CallerContractTests {
 	private void advance(Duration duration) {
 		this.time.advance(duration);
 		soon().until(() -> {
+			// A blocking caller runs its tasks itself, so they are not counted
+			if (this.caller == Caller.BLOCKING) {
+				new LockstepTime.Follower(this.callerThread, () -> this.begun.isDone() || this.outcome.isDone())
+					.settle();
+			}
 			// A request that was under way has planned its successor only now
 			this.time.advance(Duration.ZERO);
 			return this.tasks.get() == 0;
@@ -309,6 +325,7 @@ class CallerContractTests {
 
 	private void callOnThread(CurrentLock.Callback<String, Exception> call) {
 		Future<?> thread = this.threads.submit(() -> {
+			this.callerThread = Thread.currentThread();
 			try {
 				this.outcome.complete((this.sent != null) ? this.senders.execute(header(), "a", (lease) -> unwrap(call))
 						: unwrap(call));

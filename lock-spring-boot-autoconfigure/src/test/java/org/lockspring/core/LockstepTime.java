@@ -70,7 +70,7 @@ public final class LockstepTime extends VirtualTime {
 		this.followers.forEach(Follower::settle);
 	}
 
-	private record Follower(Thread thread, BooleanSupplier resting) {
+	record Follower(Thread thread, BooleanSupplier resting) {
 
 		void settle() {
 			if (awaitPause() instanceof BlockedCaller caller) {
