@@ -18,14 +18,14 @@ import org.hibernate.exception.LockAcquisitionException;
 
 /**
  * Keeps a failed read from aborting the caller's transaction, as it would on PostgreSQL.
- * Without a transaction, the reads get one there, because large objects need it.
+ * Without a transaction, the reads on PostgreSQL get their own, which large objects need.
  */
 final class AbortGuard implements AutoCloseable {
 
-	/** Unlike {@code Connection.setSavepoint}, SQL also works under JTA. */
+	/** JDBC forbids {@code Connection.setSavepoint} in a distributed transaction. */
 	private static final String SAVEPOINT = "SAVEPOINT lock_refresh";
 
-	/** Connection, rollback, resources, lock timeout and cancellation. */
+	/** SQL states for connections, rollbacks, resources, timeouts and cancellation. */
 	private static final String OUTAGES = "(08|40|53|55|57|70|HYT).*";
 
 	private final EventSource session;

@@ -27,7 +27,7 @@ final class CustomLoad {
 	private CustomLoad() {
 	}
 
-	/** Describe that code, if there is any. */
+	/** Describe the code or setting that takes part in loading a type, if any. */
 	static Optional<String> of(EventSource session, EntityPersister persister) {
 		if (hasLoader(persister)) {
 			return Optional.of("its custom loader");

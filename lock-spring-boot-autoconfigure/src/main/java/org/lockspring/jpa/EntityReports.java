@@ -8,7 +8,7 @@ import org.hibernate.engine.spi.EntityEntry;
 import org.lockspring.LockMode;
 
 /**
- * What a lock tells the application about its entities. Each warning is logged once.
+ * The messages of a lock about entities. Each warning is logged once.
  *
  * @param lock the lock, as messages name it
  * @param mode its mode

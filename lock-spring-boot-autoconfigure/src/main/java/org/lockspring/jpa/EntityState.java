@@ -39,7 +39,7 @@ final class EntityState {
 
 	private final @Nullable Object[] known;
 
-	/** This calls getters of the application, which can fail. */
+	/** Read the current values through the application's getters, which can fail. */
 	EntityState(EventSource session, Object entity, EntityEntry entry) {
 		this.session = session;
 		this.values = new StoredValues(session);

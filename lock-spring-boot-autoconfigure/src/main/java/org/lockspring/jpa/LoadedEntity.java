@@ -87,9 +87,11 @@ final class LoadedEntity {
 	private LoadedCollection read(PersistentCollection<?> collection, RowReader reader, Object copy) {
 		LoadedCollection fetched = new LoadedCollection(this.values, collection, reader, copy);
 		Object found = (fetched.isFilteredAndEager() && fetched.isStale()) ? reader.find(this.entry) : null;
-		LoadedCollection joined = (found != null) ? new LoadedCollection(this.values, collection, reader, found)
-				: fetched;
-		return (found != null && !joined.isStale()) ? joined : fetched;
+		if (found == null) {
+			return fetched;
+		}
+		LoadedCollection joined = new LoadedCollection(this.values, collection, reader, found);
+		return joined.isStale() ? fetched : joined;
 	}
 
 	/**

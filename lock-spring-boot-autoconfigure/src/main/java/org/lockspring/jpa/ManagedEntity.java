@@ -7,11 +7,11 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
- * An entity in a persistence context, and what a lock does if it cannot refresh it.
+ * An entity in a persistence context, with the ways to refuse it or leave it alone.
  *
  * @param session the session of the persistence context
  * @param entity the entity
- * @param entry what the session knows about it
+ * @param entry the session's record of the entity
  * @param reports the reports of the lock
  */
 record ManagedEntity(EventSource session, Object entity, EntityEntry entry, EntityReports reports) {
@@ -39,7 +39,10 @@ record ManagedEntity(EventSource session, Object entity, EntityEntry entry, Enti
 		}
 	}
 
-	/** Otherwise, every retry of a refused request would read the same stale state. */
+	/**
+	 * Without the eviction, every retry of a refused request would read the same stale
+	 * state.
+	 */
 	void evictFromCache() {
 		this.session.getFactory().getCache().evictEntityData(this.entry.getEntityName(), this.entry.getId());
 	}

@@ -40,10 +40,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * When a lock has been acquired, the entities and loaded collections of the current
  * persistence context are compared with the database, with one query for each type and
  * one for each collection. What is unchanged there is not touched. What is stale is
- * refreshed, unless that could lose a change of the caller: then the lock is refused.
- * What cannot be compared stays as it is: a newer version then refuses the lock, and
- * without a version, a {@code CORRECTNESS} lock logs one warning for the type. Under the
- * lock, the persistence context does not read from the second-level cache.
+ * refreshed, unless that could lose a change of the caller: then the lock is refused. An
+ * entity that cannot be compared stays as it is. If its version has changed, the lock is
+ * refused. If it has no version, a {@code CORRECTNESS} lock logs one warning per type.
+ * Under the lock, the persistence context does not read from the second-level cache.
  * <p>
  * Outside a transaction, the persistence context returns its connection to the pool
  * before the caller waits for a lock, and when it has read the entities again. Otherwise,

@@ -12,14 +12,14 @@ import org.hibernate.sql.Template;
 
 import org.springframework.util.ReflectionUtils;
 
-/** What can hide an existing row from {@code find}. */
+/** The part of a mapping that can hide an existing row from {@code find}. */
 enum Restriction {
 
 	NONE,
 
 	/**
-	 * An {@code @SQLRestriction} on these. If they are unchanged, nobody has hidden the
-	 * row.
+	 * An {@code @SQLRestriction} on mapped columns only. If they are unchanged, nobody
+	 * has hidden the row.
 	 */
 	BASIC_ATTRIBUTES,
 
@@ -42,7 +42,7 @@ enum Restriction {
 	}
 
 	private static boolean usesBasicAttributes(EntityPersister persister) {
-		// Hibernate has no method for this
+		// Hibernate has no method that returns the restriction
 		Field field = ReflectionUtils.findField(persister.getClass(), "sqlWhereStringTemplate");
 		if (field == null || !field.trySetAccessible()
 				|| !(ReflectionUtils.getField(field, persister) instanceof String sql)) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads copies of a session's entities on its connection. A stateless session does that,
- * because it neither flushes nor calls entity callbacks. It shares no transaction state
+ * because it neither flushes nor calls entity callbacks. It shares no local transaction
  * with the caller's session, which a failed read would mark for rollback.
  */
 final class RowReader implements AutoCloseable {
@@ -114,7 +114,7 @@ final class RowReader implements AutoCloseable {
 		CriteriaQuery<T> query = this.reader.getCriteriaBuilder().createQuery(type);
 		Root<T> root = query.from(type);
 		query.where(hasId(root, ids));
-		// The empty graph leaves out eager associations, which have their own turn
+		// The empty graph leaves out eager associations, which are compared separately
 		return this.reader.createQuery(query)
 			.setHint(SpecHints.HINT_SPEC_FETCH_GRAPH, this.reader.createEntityGraph(type))
 			.getResultList();

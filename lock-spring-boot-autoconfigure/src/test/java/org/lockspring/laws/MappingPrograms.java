@@ -77,7 +77,7 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 
 	@Override
 	public boolean isValid(Program<Step> program) {
-		// Without a lock, this would fail as well
+		// A write to the deleted row would fail without a lock as well
 		if (program.has(Kind.UNREADABLE) && program.has(Step.RIVAL_DELETE)) {
 			return false;
 		}

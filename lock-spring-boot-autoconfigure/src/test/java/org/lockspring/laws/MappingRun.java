@@ -19,7 +19,7 @@ final class MappingRun {
 
 	static final AtomicLong ids = new AtomicLong();
 
-	/** What the caller saw from the lock on, and what is stored at the end. */
+	/** The caller's reads from the lock on, and the stored state at the end. */
 	final List<String> results = new ArrayList<>();
 
 	boolean entered;

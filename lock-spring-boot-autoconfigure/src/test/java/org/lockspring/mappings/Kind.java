@@ -106,7 +106,7 @@ public enum Kind {
 		}
 	}
 
-	/** What {@link #INTERCEPTOR} needs. */
+	/** The interceptor of {@link #INTERCEPTOR}. */
 	public static class Decoder implements Interceptor {
 
 		@Override
