@@ -46,6 +46,12 @@ record EntityReports(String lock, LockMode mode, Set<String> logged) {
 				+ "or change the entity only under the lock", attribute, "");
 	}
 
+	void hiddenTarget(String attribute) {
+		warn("Lock %s: %s refers to a row that is deleted or hidden. The reference is null now, as after a new load, "
+				+ "and an update of the entity stores null. To keep the column, map it as a basic attribute, "
+				+ "and the reference with updatable = false", attribute, "");
+	}
+
 	void missingEquals(String attribute) {
 		warn("The class of %2$s, or of a part of it, has no equals. Hibernate therefore considers each entity "
 				+ "as changed, and every transaction writes the whole rows of all entities that the request has read. "

@@ -71,9 +71,9 @@ final class EntityState {
 			.findFirst();
 	}
 
-	/** Return the stored attributes, as {@link StoredRow} does. */
-	@Nullable Object[] read(RowReader reader, Object copy, Consumer<String> unverified) {
-		return new StoredRow(this.values, reader, this.entry, this.known).attributes(copy, unverified);
+	/** Return a copy of the known attributes. */
+	@Nullable Object[] known() {
+		return this.known.clone();
 	}
 
 	/**
@@ -90,22 +90,25 @@ final class EntityState {
 	private boolean isStale(int attribute, @Nullable Object[] row) {
 		Type type = this.types[attribute];
 		Object stored = row[attribute];
-		if (this.values.isStored(type, this.known[attribute], stored) || isChangedInMemoryOnly(attribute, row)) {
+		Object value = this.current[attribute];
+		OwningSide owningSide = new OwningSide(this.values, this.entity);
+		if (this.values.isStored(type, this.known[attribute], stored)) {
+			// The caller may have written another link, and someone the old one again
+			return type instanceof OneToOneType && isChanged(attribute)
+					&& owningSide.hasWritten(this.known[attribute], value);
+		}
+		if (isChangedInMemoryOnly(attribute, row)) {
 			return false;
 		}
 		if (isWritten(attribute)) {
-			// The mapping can hide the target of a reference that the caller has written
-			boolean hiddenTarget = stored == null && type.isEntityType() && hasWrittenRow();
-			return !hiddenTarget
-					&& !(isChanged(attribute) && this.values.isStoredWhereWritten(type, this.known[attribute], stored));
+			return !(isChanged(attribute) && this.values.isStoredWhereWritten(type, this.known[attribute], stored));
 		}
 		// A flush does not update the snapshot for attributes that it does not write
 		if (!type.isEntityType()) {
 			return !isChanged(attribute);
 		}
-		Object value = this.current[attribute];
-		return !this.values.isStored(type, value, stored) && !new OwningSide(this.values, this.entity)
-			.isPending((stored != null) ? this.values.managed(type, stored) : value);
+		return !this.values.isStored(type, value, stored)
+				&& !owningSide.isPending((stored != null) ? this.values.managed(type, stored) : value);
 	}
 
 	/**

@@ -57,7 +57,9 @@ final class LoadedEntity {
 		if (!this.persister.isVersioned()) {
 			this.state.attributeWithoutEquals().ifPresent(this.managed.reports()::missingEquals);
 		}
-		@Nullable Object[] stored = this.state.read(reader, copy, unverified);
+		@Nullable Object[] known = this.state.known();
+		@Nullable Object[] stored = new StoredRow(this.values, reader, this.entry, known).attributes(copy, unverified);
+		new HiddenTargets(this.managed, reader, this.state.hasWrittenRow()).restore(known, stored);
 		int[] stale = this.state.stale(this.state.attributes(), stored, unverified);
 		List<LoadedCollection> collections = loaded.stream()
 			.map((collection) -> read(collection, reader, copy))

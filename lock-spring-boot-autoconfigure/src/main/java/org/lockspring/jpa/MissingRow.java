@@ -28,8 +28,7 @@ record MissingRow(ManagedEntity managed, List<PersistentCollection<?>> collectio
 	Runnable compare(RowReader reader, Consumer<String> unverified) {
 		this.managed.evictFromCache();
 		Restriction restriction = Restriction.of(this.managed.session(), this.managed.persister());
-		Object[] hidden = (restriction == Restriction.BASIC_ATTRIBUTES || restriction == Restriction.FILTER)
-				? reader.columns(this.managed.entry()) : null;
+		Object[] hidden = reader.hiddenColumns(this.managed.entry());
 		if ((hidden == null) ? needsRow() : isStale(hidden, unverified)) {
 			throw this.managed.refusal("its row has been deleted since");
 		}

@@ -9,6 +9,7 @@ import org.hibernate.Hibernate;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.Status;
+import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.CollectionType;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.Type;
@@ -37,6 +38,34 @@ record OwningSide(StoredValues values, Object target) {
 		Object[] current = entry.getPersister().getValues(entity);
 		Object[] known = Objects.requireNonNullElse(entry.getLoadedState(), current);
 		return IntStream.range(0, types.length).anyMatch((i) -> isPending(types[i], known[i], current[i]));
+	}
+
+	/**
+	 * Return whether a flush has replaced one entity's link to the target by another's.
+	 * @param from the entity that was linked, if any
+	 * @param to the entity that should be linked now, if any
+	 */
+	boolean hasWritten(@Nullable Object from, @Nullable Object to) {
+		return (from == null || isWritten(from, false)) && (to == null || isWritten(to, true));
+	}
+
+	private boolean isWritten(Object reference, boolean linked) {
+		if (!Hibernate.isInitialized(reference) || isPending(reference)) {
+			return false;
+		}
+		Object entity = Hibernate.unproxy(reference);
+		EntityPersister persister = this.values.session()
+			.getPersistenceContextInternal()
+			.getEntry(entity)
+			.getPersister();
+		return isLinked(persister.getPropertyTypes(), persister.getValues(entity)) == linked;
+	}
+
+	private boolean isLinked(Type[] types, @Nullable Object[] attributes) {
+		return IntStream.range(0, types.length)
+			.anyMatch((i) -> (types[i] instanceof ComponentType embedded)
+					? isLinked(embedded.getSubtypes(), embedded.getPropertyValues(attributes[i], this.values.session()))
+					: isTarget(types[i], attributes[i]));
 	}
 
 	private boolean isPending(Type type, @Nullable Object known, @Nullable Object current) {

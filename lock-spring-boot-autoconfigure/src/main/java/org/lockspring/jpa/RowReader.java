@@ -10,6 +10,8 @@ import java.util.Objects;
 import java.util.Set;
 
 import jakarta.persistence.criteria.CriteriaQuery;
+import jakarta.persistence.criteria.Expression;
+import jakarta.persistence.criteria.Path;
 import jakarta.persistence.criteria.Predicate;
 import jakarta.persistence.criteria.Root;
 import org.hibernate.CacheMode;
@@ -27,8 +29,11 @@ import org.hibernate.jpa.SpecHints;
 import org.hibernate.metamodel.mapping.EntityIdentifierMapping;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.query.criteria.HibernateCriteriaBuilder;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
+
+import org.springframework.util.StringUtils;
 
 /**
  * Reads copies of a session's entities on its connection. A stateless session does that,
@@ -128,9 +133,13 @@ final class RowReader implements AutoCloseable {
 
 	/** Read a new copy as {@code find} does, with its eager associations. */
 	@Nullable Object find(EntityEntry entry) {
-		Object id = copyOf(entry.getPersister().getIdentifierType(), entry.getId());
+		return find(entry.getEntityKey());
+	}
+
+	@Nullable Object find(EntityKey key) {
+		Object id = copyOf(key.getPersister().getIdentifierType(), key.getIdentifier());
 		clear();
-		return Hibernate.unproxy(this.reader.get(entry.getEntityName(), id));
+		return Hibernate.unproxy(this.reader.get(key.getEntityName(), id));
 	}
 
 	/** Read an attribute that bytecode enhancement loads lazily. */
@@ -145,9 +154,35 @@ final class RowReader implements AutoCloseable {
 		return root.get(EntityIdentifierMapping.ID_ROLE_NAME).in(ids);
 	}
 
-	/** Return the state of a row, even if a restriction hides it. */
-	Object @Nullable [] columns(EntityEntry entry) {
-		return entry.getPersister().getDatabaseSnapshot(entry.getId(), this.internals);
+	/**
+	 * Return whether the column of a reference is set.
+	 * @param path the attribute, after the embeddables that contain it, with dots
+	 * @param value the value that it must have, or {@code null} for any
+	 */
+	boolean hasForeignKey(EntityEntry entry, String path, @Nullable Object value) {
+		HibernateCriteriaBuilder criteria = this.reader.getCriteriaBuilder();
+		CriteriaQuery<Long> query = criteria.createQuery(Long.class);
+		Root<?> root = query.from(entry.getPersister().getMappedClass());
+		Path<?> reference = root;
+		for (String name : StringUtils.delimitedListToStringArray(path, ".")) {
+			reference = reference.get(name);
+		}
+		// Hibernate cannot select fk(), and would join the target without it
+		Expression<?> column = criteria.fk(reference);
+		query.select(criteria.count(root))
+			.where(hasId(root, List.of(entry.getId())),
+					(value != null) ? column.in(List.of(value)) : column.isNotNull());
+		return this.reader.createQuery(query).getSingleResult() > 0;
+	}
+
+	/**
+	 * Return the state of a row that {@code find} does not find, or {@code null} if it
+	 * counts as deleted.
+	 */
+	Object @Nullable [] hiddenColumns(EntityEntry entry) {
+		Restriction restriction = Restriction.of(this.session, entry.getPersister());
+		return (restriction == Restriction.BASIC_ATTRIBUTES || restriction == Restriction.FILTER)
+				? entry.getPersister().getDatabaseSnapshot(entry.getId(), this.internals) : null;
 	}
 
 	/** Return the stored version, or {@code null} if the row is gone. */

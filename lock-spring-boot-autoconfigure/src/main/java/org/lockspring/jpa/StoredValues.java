@@ -181,6 +181,9 @@ record StoredValues(SharedSessionContractImplementor session) {
 			return type.assemble(type.disassemble(value, this.session, owner), this.session, owner);
 		}
 		if (type.isAssociationType()) {
+			if (this.session.getPersistenceContextInternal().isEntryFor(value)) {
+				return value;
+			}
 			EntityPersister target = persister(type, value);
 			return this.session.internalLoad(target.getEntityName(),
 					adopt(target.getIdentifierType(), id(type, value), null),
@@ -208,7 +211,7 @@ record StoredValues(SharedSessionContractImplementor session) {
 		return (key != null) ? this.session.getPersistenceContextInternal().getEntity(key) : null;
 	}
 
-	private @Nullable EntityKey key(Type type, Object entity) {
+	@Nullable EntityKey key(Type type, Object entity) {
 		Object id = id(type, entity);
 		return (id != null) ? this.session.generateEntityKey(id, persister(type, entity)) : null;
 	}

@@ -63,6 +63,7 @@ abstract class MappingLawsContract {
 			READ_ONLY_PART PERSISTED OUTER: CHANGE [ READ ]            | transparent
 			READ_ONLY_PART PERSISTED: CHANGE [ READ ]                  | transparent
 			DANGLING: CHANGE [ READ ]                                  | transparent
+			DANGLING PERSISTED OPEN_IN_VIEW: CHANGE [ READ ]           | transparent
 			EMBEDDED_ONE_TO_ONE: CHANGE FLUSH CHANGE [ READ ]          | transparent
 			UNMAPPED_DELETION: RIVAL_DELETE [ DELETE ]                 | serial
 			SOFT_DELETE: RIVAL_DELETE [ DELETE ]                       | serial

@@ -94,11 +94,6 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 	@Override
 	public Verdict check(Program<Step> program) {
 		MappingRun locked = run(program, Variant.LOCKED);
-		if (program.has(Kind.DANGLING) && program.has(Origin.PERSISTED) && program.has(Scope.OPEN_IN_VIEW)
-				&& program.has(Step.CHANGE) && isRefused(locked)) {
-			// The reference that the caller has stored earlier is read as null
-			return Verdict.holds("limit: own write, refused");
-		}
 		if (!hasRival(program)) {
 			return compare(locked, run(program, Variant.UNLOCKED), "transparent", "law 1");
 		}
