@@ -123,7 +123,10 @@ class StaleReferenceTests {
 					this.entities.flush();
 				}
 				seat.guest = guest(second);
-				return (seat.guest != null) ? seat.guest.seat = seat : null;
+				if (seat.guest != null) {
+					seat.guest.seat = seat;
+				}
+				return seat;
 			});
 			this.locks.execute("seat", (lease) -> assertThat(seat.guest).isSameAs(guest(second)));
 			this.jdbc.update("UPDATE guest SET seat_id = NULL");
