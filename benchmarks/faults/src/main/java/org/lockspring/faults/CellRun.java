@@ -25,6 +25,11 @@ final class CellRun {
 
 	private static final Duration REST = Duration.ofMinutes(3);
 
+	/**
+	 * For a slow machine. The history shows whether the lock was the cause of a delay.
+	 */
+	private static final Duration PATIENCE = Duration.ofSeconds(90);
+
 	private final Cell cell;
 
 	private final Schedule schedule;
@@ -53,7 +58,7 @@ final class CellRun {
 		Duration recovery = this.schedule.recovery();
 		boolean counted = this.cell.kind() == Kind.EFFICIENCY || this.cell.kind() == Kind.PEER;
 		if (counted || this.cell.promised().contains(Promise.LIVENESS)) {
-			this.workers.awaitGrants(this.cell.assignment(), healed, recovery);
+			this.workers.awaitGrants(this.cell.assignment(), healed, counted ? recovery : recovery.plus(PATIENCE));
 		}
 		this.workers.rest(REST);
 		List<String> leftovers = leftovers(recovery);

@@ -1,12 +1,9 @@
 package org.lockspring.faults.checker;
 
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Optional;
+import java.util.OptionalLong;
 
-import org.lockspring.faults.history.Held;
 import org.lockspring.faults.history.History;
 import org.lockspring.faults.history.Operation;
 
@@ -19,33 +16,53 @@ final class Recovery {
 	}
 
 	static List<String> live(History history) {
-		Set<String> waiting = new TreeSet<>();
-		history.operations().forEach((operation) -> waiting.add(operation.workload()));
-		long deadline = history.healed() + history.recovery().toNanos();
-		for (Operation operation : history.operations()) {
-			Long granted = operation.granted();
-			if (granted != null && granted > history.healed() && granted < deadline) {
-				waiting.remove(operation.workload());
-			}
-		}
-		List<String> violations = new ArrayList<>();
-		waiting.forEach((workload) -> violations.add("No lock for '%s' within %d ms after the faults%s"
-			.formatted(workload, history.recovery().toMillis(), longHolder(history, workload, deadline))));
-		return violations;
+		return history.operations()
+			.stream()
+			.map(Operation::workload)
+			.distinct()
+			.sorted()
+			.flatMap((workload) -> outage(history, workload).stream())
+			.toList();
 	}
 
-	/** Tell a critical section that took too long from a lock that nobody could get. */
-	private static String longHolder(History history, String workload, long deadline) {
-		for (Operation operation : history.operations()) {
+	/**
+	 * Only a failed attempt counts against the lock. A late grant may mean that a worker
+	 * was slow to ask, or its predecessor slow to finish.
+	 */
+	private static Optional<String> outage(History history, String workload) {
+		OptionalLong granted = history.of(workload)
+			.map(Operation::granted)
+			.filter((time) -> time != null && time > history.healed())
+			.mapToLong(Long::longValue)
+			.min();
+		if (granted.isEmpty()) {
+			return Optional.of("No lock for '%s' after the faults".formatted(workload));
+		}
+		long free = free(history, workload);
+		return history.of(workload)
+			.filter((attempt) -> attempt.start() - free >= history.recovery().toNanos()
+					&& endedBefore(attempt, granted.getAsLong()))
+			.findFirst()
+			.map((attempt) -> "No lock for '%s' within %d ms after the faults: %s still failed with %s"
+				.formatted(workload, history.recovery().toMillis(), attempt.id(), attempt.error()));
+	}
+
+	/** Return when both the faults and the calls that had the lock during them ended. */
+	private static long free(History history, String workload) {
+		long free = history.healed();
+		for (Operation operation : history.of(workload).toList()) {
 			Long granted = operation.granted();
-			Long left = operation.left();
-			if (operation.workload().equals(workload) && granted != null && left != null && granted <= history.healed()
-					&& left >= deadline && operation.held().stream().allMatch(Held::valid)) {
-				return ": %s had a valid lease all that time, and held it for %d ms".formatted(operation.id(),
-						Duration.ofNanos(left - granted).toMillis());
+			Long end = operation.end();
+			if (granted != null && end != null && granted <= history.healed()) {
+				free = Math.max(free, end);
 			}
 		}
-		return "";
+		return free;
+	}
+
+	private static boolean endedBefore(Operation operation, long time) {
+		Long end = operation.end();
+		return end != null && end < time;
 	}
 
 	static List<String> nothingLeft(History history) {

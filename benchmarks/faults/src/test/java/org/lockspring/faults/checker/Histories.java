@@ -37,6 +37,13 @@ final class Histories {
 		return this;
 	}
 
+	/** An attempt of the workload {@code counter} that did not get its lock. */
+	Histories refused(String id, long start, long end) {
+		this.operations.add(new Operation(id, "w", "counter", List.of("k"), millis(start), null, null, millis(end),
+				Outcome.FAILED, "Busy", List.of()));
+		return this;
+	}
+
 	Histories ended(String id, Outcome outcome) {
 		this.operations
 			.add(new Operation(id, "w", "counter", List.of("k"), 0, null, null, 1L, outcome, "Error", List.of()));

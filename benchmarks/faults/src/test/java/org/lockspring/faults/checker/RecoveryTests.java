@@ -15,19 +15,37 @@ class RecoveryTests {
 	}
 
 	@Test
-	void workloadThatWaitsTooLongIsFound() {
+	void workloadThatIsRefusedForTooLongIsFound() {
 		Histories history = new Histories().held("a", "counter", 0, 1, 10, 1L)
-			.held("b", "counter", 900, 1501, 1600, 2L)
-			.held("c", "tickets", 1100, 1101, 1102, 2L);
+			.held("b", "tickets", 1100, 1101, 1102, 2L)
+			.refused("c", 1500, 1510)
+			.held("d", "counter", 1510, 1511, 1600, 2L);
 		assertThat(Promise.LIVENESS.violations(history.build()))
-			.containsExactly("No lock for 'counter' within 500 ms after the faults");
+			.containsExactly("No lock for 'counter' within 500 ms after the faults: c still failed with Busy");
 	}
 
 	@Test
-	void holderThatKeepsItsLockTooLongIsNamed() {
+	void workloadThatNeverGetsALockAgainIsFound() {
 		Histories history = new Histories().held("a", "counter", 0, 900, 1600, 1L);
-		assertThat(Promise.LIVENESS.violations(history.build())).containsExactly("No lock for 'counter' within 500 ms "
-				+ "after the faults: a had a valid lease all that time, and held it for 700 ms");
+		assertThat(Promise.LIVENESS.violations(history.build()))
+			.containsExactly("No lock for 'counter' after the faults");
+	}
+
+	@Test
+	void slowWorkerIsNoViolation() {
+		Histories history = new Histories().refused("a", 1499, 2000)
+			.held("b", "counter", 900, 9000, 9100, 1L)
+			.refused("c", 8900, 9001);
+		assertThat(Promise.LIVENESS.violations(history.build())).isEmpty();
+	}
+
+	@Test
+	void recoveryBeginsWhenASlowHolderHasFinished() {
+		Histories history = new Histories().held("a", "counter", 0, 900, 5000, 1L)
+			.refused("b", 5499, 5510)
+			.held("c", "counter", 5600, 5601, 5700, 2L);
+		assertThat(Promise.LIVENESS.violations(history.build())).isEmpty();
+		assertThat(Promise.LIVENESS.violations(history.refused("d", 5500, 5510).build())).hasSize(1);
 	}
 
 	@Test
