@@ -23,6 +23,8 @@ import org.lockspring.testing.FaultProxy;
  */
 final class CellRun {
 
+	private static final Duration WARM_UP = Duration.ofSeconds(45);
+
 	private static final Duration REST = Duration.ofMinutes(3);
 
 	/**
@@ -50,7 +52,10 @@ final class CellRun {
 
 	History run() throws InterruptedException {
 		this.resources.create(this.cell.name());
+		long assigned = System.nanoTime();
 		this.workers.assign(this.cell.assignment());
+		// New workers take seconds to get a first lock, and earlier faults hit no holder
+		this.workers.awaitGrants(this.cell.assignment(), assigned, WARM_UP);
 		List<Injected> faults = new Injector(new Arena(this.workers, this.store)).run(this.schedule);
 		this.store.links().forEach(FaultProxy::heal);
 		this.workers.awaitWorking();
