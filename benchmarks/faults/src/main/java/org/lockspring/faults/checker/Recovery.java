@@ -38,22 +38,24 @@ final class Recovery {
 		if (granted.isEmpty()) {
 			return Optional.of("No lock for '%s' after the faults".formatted(workload));
 		}
-		long free = free(history, workload);
 		return history.of(workload)
-			.filter((attempt) -> attempt.start() - free >= history.recovery().toNanos()
-					&& endedBefore(attempt, granted.getAsLong()))
+			.filter((attempt) -> endedBefore(attempt, granted.getAsLong())
+					&& attempt.start() - free(history, attempt) >= history.recovery().toNanos())
 			.findFirst()
 			.map((attempt) -> "No lock for '%s' within %d ms after the faults: %s still failed with %s"
 				.formatted(workload, history.recovery().toMillis(), attempt.id(), attempt.error()));
 	}
 
-	/** Return when both the faults and the calls that had the lock during them ended. */
-	private static long free(History history, String workload) {
+	/**
+	 * Return when both the faults and the calls that may have been in an attempt's way
+	 * ended. A call may have its lock long before its body begins.
+	 */
+	private static long free(History history, Operation attempt) {
 		long free = history.healed();
-		for (Operation operation : history.of(workload).toList()) {
-			Long granted = operation.granted();
-			Long end = operation.end();
-			if (granted != null && end != null && granted <= history.healed()) {
+		for (Operation other : history.of(attempt.workload()).toList()) {
+			Long end = other.end();
+			boolean holder = other.granted() != null || other.isRefused();
+			if (holder && end != null && !other.equals(attempt) && !endedBefore(attempt, other.start())) {
 				free = Math.max(free, end);
 			}
 		}

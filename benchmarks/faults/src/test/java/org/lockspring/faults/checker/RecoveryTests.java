@@ -19,7 +19,7 @@ class RecoveryTests {
 		Histories history = new Histories().held("a", "counter", 0, 1, 10, 1L)
 			.held("b", "tickets", 1100, 1101, 1102, 2L)
 			.refused("c", 1500, 1510)
-			.held("d", "counter", 1510, 1511, 1600, 2L);
+			.held("d", "counter", 1511, 1512, 1600, 2L);
 		assertThat(Promise.LIVENESS.violations(history.build()))
 			.containsExactly("No lock for 'counter' within 500 ms after the faults: c still failed with Busy");
 	}
@@ -36,6 +36,12 @@ class RecoveryTests {
 		Histories history = new Histories().refused("a", 1499, 2000)
 			.held("b", "counter", 900, 9000, 9100, 1L)
 			.refused("c", 8900, 9001);
+		assertThat(Promise.LIVENESS.violations(history.build())).isEmpty();
+	}
+
+	@Test
+	void holderThatIsSlowToBeginIsNoViolation() {
+		Histories history = new Histories().held("a", "counter", 1100, 9000, 9100, 1L).refused("b", 5000, 6000);
 		assertThat(Promise.LIVENESS.violations(history.build())).isEmpty();
 	}
 
