@@ -93,8 +93,9 @@ final class EntityState {
 		Object value = this.current[attribute];
 		OwningSide owningSide = new OwningSide(this.values, this.entity);
 		if (this.values.isStored(type, this.known[attribute], stored)) {
-			// The caller may have written another link, and someone the old one again
-			return type instanceof OneToOneType && isChanged(attribute)
+			// The caller may have written another link, and someone the old one again.
+			// A shared primary key has no link to write
+			return type instanceof OneToOneType inverse && !inverse.isReferenceToPrimaryKey() && isChanged(attribute)
 					&& owningSide.hasWritten(this.known[attribute], value);
 		}
 		if (isChangedInMemoryOnly(attribute, row)) {

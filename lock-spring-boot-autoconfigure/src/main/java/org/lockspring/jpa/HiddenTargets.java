@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param managed the entity
  * @param reader reads its columns
- * @param ownRow whether the open transaction has written the whole row
+ * @param ownRow whether the open transaction has written the whole row, so that nobody
+ * else can have changed it
  */
 record HiddenTargets(ManagedEntity managed, RowReader reader, boolean ownRow) {
 
@@ -48,7 +49,7 @@ record HiddenTargets(ManagedEntity managed, RowReader reader, boolean ownRow) {
 				}
 			}
 			else if (stored[i] == null && types[i] instanceof ManyToOneType type
-					&& isUnchanged(prefix + names[i], type, value)) {
+					&& (this.ownRow || isUnchanged(prefix + names[i], type, value))) {
 				stored[i] = value;
 				restored = true;
 			}
@@ -66,7 +67,7 @@ record HiddenTargets(ManagedEntity managed, RowReader reader, boolean ownRow) {
 		if (!this.reader.hasForeignKey(this.managed.entry(), path, id)) {
 			return false;
 		}
-		if (this.ownRow || (id != null && !mayBeDeleted(values.managed(type, reference)))) {
+		if (id != null && !mayBeDeleted(values.managed(type, reference))) {
 			return true;
 		}
 		this.managed.reports().hiddenTarget(this.managed.entry().getEntityName() + "#" + path);

@@ -7,13 +7,16 @@ import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import jakarta.persistence.Column;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import jakarta.persistence.JoinColumn;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToOne;
+import jakarta.persistence.PrimaryKeyJoinColumn;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
 import org.hibernate.annotations.SQLRestriction;
@@ -103,6 +106,30 @@ class StaleReferenceTests {
 			assertThat(page.draft).isNotNull();
 		});
 		assertThat(warnings).singleElement().asString().contains("Page#image", "stores null");
+	}
+
+	@Test
+	void aReferenceThatTheOpenTransactionHasWrittenAsNullStays() {
+		inRequest(() -> store(() -> {
+			Page page = new Page();
+			Seat unnumbered = seatOf(null);
+			page.seat = unnumbered;
+			this.entities.persist(page);
+			this.entities.flush();
+			return this.locks.execute("page", (lease) -> assertThat(page.seat).isSameAs(unnumbered));
+		}));
+	}
+
+	@Test
+	void aChangedReferenceByPrimaryKeyIsNoConflict() {
+		inRequest(() -> {
+			this.jdbc.update("INSERT INTO draft (id, published) VALUES (1, true)");
+			Seat seat = seatOf(null);
+			assertThat(seat.plan).isNotNull();
+			seat.plan = null;
+			this.locks.execute("seat", (lease) -> true);
+			assertThat(seat.plan).isNull();
+		});
 	}
 
 	private Page pageWithTargets() {
@@ -215,6 +242,10 @@ class StaleReferenceTests {
 
 		Footer footer = new Footer();
 
+		@ManyToOne
+		@JoinColumn(referencedColumnName = "code")
+		Seat seat;
+
 	}
 
 	@Embeddable
@@ -257,6 +288,13 @@ class StaleReferenceTests {
 
 		@OneToOne(mappedBy = "seat")
 		Guest guest;
+
+		@Column(unique = true)
+		String code;
+
+		@OneToOne
+		@PrimaryKeyJoinColumn
+		Draft plan;
 
 	}
 
