@@ -93,8 +93,8 @@ final class EntityState {
 		Object value = this.current[attribute];
 		OwningSide owningSide = new OwningSide(this.values, this.entity);
 		if (this.values.isStored(type, this.known[attribute], stored)) {
-			// The caller may have written another link, and someone the old one again.
-			// A shared primary key has no link to write
+			// Someone may have undone a link that the caller has written. An association
+			// by primary key has no such link
 			return type instanceof OneToOneType inverse && !inverse.isReferenceToPrimaryKey() && isChanged(attribute)
 					&& owningSide.hasWritten(this.known[attribute], value);
 		}

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param managed the entity
  * @param reader reads its columns
- * @param ownRow whether the open transaction has written the whole row, so that nobody
- * else can have changed it
+ * @param ownRow whether the open transaction has written the whole row, so that a null is
+ * its own doing, as for a target whose unique key is null
  */
 record HiddenTargets(ManagedEntity managed, RowReader reader, boolean ownRow) {
 

@@ -28,7 +28,8 @@ final class CellRun {
 	private static final Duration REST = Duration.ofMinutes(3);
 
 	/**
-	 * For a slow machine. The history shows whether the lock was the cause of a delay.
+	 * A slow machine gets this much longer to recover. The history shows whether the lock
+	 * caused the delay.
 	 */
 	private static final Duration PATIENCE = Duration.ofSeconds(90);
 

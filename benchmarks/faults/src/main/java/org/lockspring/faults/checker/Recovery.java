@@ -27,7 +27,7 @@ final class Recovery {
 
 	/**
 	 * Only a failed attempt counts against the lock. A late grant may mean that a worker
-	 * was slow to ask, or its predecessor slow to finish.
+	 * was slow to ask, or that its predecessor was slow to finish.
 	 */
 	private static Optional<String> outage(History history, String workload) {
 		OptionalLong granted = history.of(workload)
