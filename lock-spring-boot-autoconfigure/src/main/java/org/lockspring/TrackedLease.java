@@ -48,7 +48,7 @@ public interface TrackedLease extends LockLease {
 	 * @param failure the exception of the code
 	 * @param commitsBefore the {@link #commits()} when the code began
 	 * @return a {@link LockOutcomeUnknownException} that the exception has caused, or the
-	 * same exception. If {@link LockRetryPredicate} would match it after a commit, it
+	 * same exception. If {@link RetryableLockFailures} would match it after a commit, it
 	 * suppresses a {@code LockOutcomeUnknownException}
 	 */
 	default RuntimeException outcome(RuntimeException failure, long commitsBefore) {
@@ -60,7 +60,7 @@ public interface TrackedLease extends LockLease {
 		if (failure instanceof LockLostException || failure instanceof StaleFencingTokenException) {
 			return new LockOutcomeUnknownException(failure.getMessage() + ". " + committed, failure);
 		}
-		if (new LockRetryPredicate().test(failure)) {
+		if (new RetryableLockFailures().test(failure)) {
 			// Callers catch a busy lock or an outage by its type, which must not change
 			failure.addSuppressed(new LockOutcomeUnknownException(committed));
 		}

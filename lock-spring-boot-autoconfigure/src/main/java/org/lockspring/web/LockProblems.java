@@ -4,7 +4,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockNotAcquiredException;
-import org.lockspring.LockRetryPredicate;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.internal.TransactionConflict;
@@ -25,7 +25,7 @@ final class LockProblems {
 
 	/** Return the problem of a failure; {@code null} if it remains an internal error. */
 	static @Nullable ProblemDetail of(Throwable failure) {
-		RuntimeException refusal = LockRetryPredicate.findRefusal(failure);
+		RuntimeException refusal = RetryableLockFailures.findRefusal(failure);
 		if (refusal == null) {
 			return null;
 		}
