@@ -1,6 +1,7 @@
 package org.lockspring.jdbc;
 
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -65,12 +66,28 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 		});
 	}
 
-	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find these objects by
-											// identity
 	private static Object proxy(Class<?> type, InvocationHandler handler) {
 		return Proxy.newProxyInstance(FencedDataSource.class.getClassLoader(), new Class<?>[] { type },
-				(proxy, method, args) -> ReflectionUtils.isEqualsMethod(method) ? (Object) (proxy == args[0])
-						: handler.invoke(proxy, method, args));
+				new Identical(handler));
+	}
+
+	/** Return the statement behind one of this class, and any other unchanged. */
+	static Statement targetOf(Statement statement) {
+		return (Proxy.isProxyClass(statement.getClass())
+				&& Proxy.getInvocationHandler(statement) instanceof Identical ours
+				&& ours.handler() instanceof FencedStatement fenced) ? fenced.target() : statement;
+	}
+
+	/** Spring and Hibernate find connections and statements by identity. */
+	private record Identical(InvocationHandler handler) implements InvocationHandler {
+
+		@Override
+		@SuppressWarnings("ReferenceEquality")
+		public Object invoke(Object proxy, Method method, Object[] args) throws Throwable {
+			return ReflectionUtils.isEqualsMethod(method) ? (Object) (proxy == args[0])
+					: this.handler.invoke(proxy, method, args);
+		}
+
 	}
 
 }

@@ -39,6 +39,10 @@ final class FencedStatement implements InvocationHandler {
 		this.transaction = transaction;
 	}
 
+	Statement target() {
+		return this.target;
+	}
+
 	@Override
 	@SuppressWarnings("NullAway") // it does not see that a callback may return null
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {

@@ -159,7 +159,7 @@ final class JdbcSession implements TransactionSession {
 			if (this.strict && statement.getQueryTimeout() > this.timeout && this.timeout > 0) {
 				statement.setQueryTimeout(this.timeout);
 			}
-			return callback.doInPreparedStatement(statement);
+			return EvictingPool.execute(statement, callback);
 		}));
 	}
 

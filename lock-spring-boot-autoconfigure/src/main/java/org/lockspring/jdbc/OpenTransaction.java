@@ -2,6 +2,7 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -37,7 +38,7 @@ final class OpenTransaction {
 				|| !TransactionSynchronizationManager.isSynchronizationActive()
 				|| TransactionSynchronizationManager.isCurrentTransactionReadOnly()
 				|| !(TransactionSynchronizationManager.getResource(dataSource) instanceof ConnectionHolder)
-				|| hasCompleted(dataSource)) {
+				|| hasCompleted(dataSource) || among(TransactionState.readOnly(), dataSource).isPresent()) {
 			return false;
 		}
 		Connection connection = connection(dataSource);
@@ -71,9 +72,15 @@ final class OpenTransaction {
 	}
 
 	private static Optional<JdbcTransactionObjectSupport> completed(DataSource dataSource) {
+		return among(TransactionState.completed(), dataSource);
+	}
+
+	/** Return the one of some transactions that has the bound connection. */
+	private static Optional<JdbcTransactionObjectSupport> among(List<TransactionStatus> transactions,
+			DataSource dataSource) {
 		Object holder = TransactionSynchronizationManager.getResource(dataSource);
-		for (TransactionStatus completed : TransactionState.completed()) {
-			if (completed instanceof DefaultTransactionStatus status
+		for (TransactionStatus transaction : transactions) {
+			if (transaction instanceof DefaultTransactionStatus status
 					&& status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc
 					&& jdbc.hasConnectionHolder() && jdbc.getConnectionHolder().equals(holder)) {
 				return Optional.of(jdbc);

@@ -3,11 +3,11 @@ package org.lockspring.internal.transaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
-import org.lockspring.LockRetryPredicate;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.TrackedLease;
 
 import org.springframework.core.Ordered;
@@ -135,13 +135,25 @@ public final class TransactionState implements TransactionSynchronization, Prior
 	 * innermost first. Their resources are still bound, unless they are suspended.
 	 */
 	public static List<TransactionStatus> completed() {
-		List<TransactionStatus> completed = new ArrayList<>(0);
+		return statuses((state) -> state.phase == Phase.COMPLETED);
+	}
+
+	/**
+	 * Return the thread's read-only transactions, also those around a transaction of
+	 * another manager. Not every driver and pool remembers that flag of a connection.
+	 */
+	public static List<TransactionStatus> readOnly() {
+		return statuses((state) -> state.status != null && state.status.isReadOnly());
+	}
+
+	private static List<TransactionStatus> statuses(Predicate<TransactionState> condition) {
+		List<TransactionStatus> found = new ArrayList<>(0);
 		for (TransactionState state = innermost(); state != null; state = state.outer) {
-			if (state.phase == Phase.COMPLETED && state.status != null && !state.isCleanedUp()) {
-				completed.add(state.status);
+			if (state.status != null && !state.isCleanedUp() && condition.test(state)) {
+				found.add(state.status);
 			}
 		}
-		return completed;
+		return found;
 	}
 
 	/** Return the status of the current transaction, if its manager has listeners. */
@@ -219,7 +231,7 @@ public final class TransactionState implements TransactionSynchronization, Prior
 			this.writers.forEach((writer) -> writer.lease().committed(outcome == STATUS_COMMITTED && writer.whole()));
 		}
 		this.writers.clear();
-		if (this.callbackFailure != null && new LockRetryPredicate().test(this.callbackFailure)) {
+		if (this.callbackFailure != null && new RetryableLockFailures().test(this.callbackFailure)) {
 			this.callbackFailure
 				.addSuppressed(new LockOutcomeUnknownException("Do not repeat the call", new IllegalStateException(
 						"The transaction has committed, and only one of its callbacks has failed")));
