@@ -12,6 +12,9 @@ import org.hibernate.event.spi.EventType;
 import org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl;
 import org.hibernate.persister.entity.AbstractEntityPersister;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.query.named.NamedQueryMemento;
+
+import org.springframework.beans.DirectFieldAccessor;
 
 /**
  * Finds code of the application that takes part in loading an entity. The entity can then
@@ -48,6 +51,20 @@ final class CustomLoad {
 	static boolean hasLoader(EntityPersister persister) {
 		return persister instanceof AbstractEntityPersister standard
 				&& standard.getSingleIdLoader() instanceof SingleIdEntityLoaderProvidedQueryImpl;
+	}
+
+	/**
+	 * Return the name of the query that is the custom loader of a type, if it has one.
+	 */
+	static Optional<String> queryName(EntityPersister persister) {
+		if (!hasLoader(persister)) {
+			return Optional.empty();
+		}
+		// Hibernate has no method that returns it
+		Object query = new DirectFieldAccessor(((AbstractEntityPersister) persister).getSingleIdLoader())
+			.getPropertyValue("namedQueryMemento");
+		return (query instanceof NamedQueryMemento<?> named) ? Optional.of(named.getRegistrationName())
+				: Optional.empty();
 	}
 
 	private static Stream<Class<?>> interceptors(EventSource session) {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
+import jakarta.persistence.Parameter;
 import jakarta.persistence.criteria.CriteriaQuery;
 import jakarta.persistence.criteria.Expression;
 import jakarta.persistence.criteria.Path;
@@ -29,6 +30,7 @@ import org.hibernate.jpa.SpecHints;
 import org.hibernate.metamodel.mapping.EntityIdentifierMapping;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.query.Query;
 import org.hibernate.query.criteria.HibernateCriteriaBuilder;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
@@ -136,10 +138,27 @@ final class RowReader implements AutoCloseable {
 		return find(entry.getEntityKey());
 	}
 
+	@SuppressWarnings({ "deprecation", "removal", "NullAway" }) // only Hibernate 6 gets
+																// there
 	@Nullable Object find(EntityKey key) {
 		Object id = copyOf(key.getPersister().getIdentifierType(), key.getIdentifier());
 		clear();
-		return Hibernate.unproxy(this.reader.get(key.getEntityName(), id));
+		try {
+			return Hibernate.unproxy(this.reader.get(key.getEntityName(), id));
+		}
+		catch (UnsupportedOperationException ex) {
+			// A custom loader of Hibernate 6 sets a flush mode, which this session
+			// refuses
+			Query<?> loader = this.reader.createNamedQuery(
+					CustomLoad.queryName(key.getPersister()).orElseThrow(() -> ex),
+					key.getPersister().getMappedClass());
+			loader.setHibernateFlushMode(null);
+			Parameter<?> parameter = loader.getParameters().iterator().next();
+			clear();
+			return Hibernate.unproxy(((parameter.getName() != null) ? loader.setParameter(parameter.getName(), id)
+					: loader.setParameter(parameter.getPosition(), id))
+				.uniqueResult());
+		}
 	}
 
 	/** Read an attribute that bytecode enhancement loads lazily. */
