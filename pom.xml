@@ -29,6 +29,7 @@
 
 	<modules>
 		<module>lock-spring-boot-autoconfigure</module>
+		<module>lock-spring-boot-3</module>
 		<module>lock-spring-boot-starter</module>
 		<module>sample-app</module>
 	</modules>
@@ -79,6 +80,11 @@
 			<dependency>
 				<groupId>org.lockspring</groupId>
 				<artifactId>lock-spring-boot-autoconfigure</artifactId>
+				<version>${project.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>org.lockspring</groupId>
+				<artifactId>lock-spring-boot-3</artifactId>
 				<version>${project.version}</version>
 			</dependency>
 			<dependency>
@@ -399,17 +405,6 @@
 			<id>benchmarks</id>
 			<modules>
 				<module>benchmarks/performance</module>
-			</modules>
-			<properties>
-				<skipTests>true</skipTests>
-				<test-jar.phase>package</test-jar.phase>
-			</properties>
-		</profile>
-		<profile>
-			<!-- Tests the jar with another version of Spring Boot: mvn -Pspring-boot -pl .ci/spring-boot -am verify -Dspring-boot.version=4.0.10 -->
-			<id>spring-boot</id>
-			<modules>
-				<module>.ci/spring-boot</module>
 			</modules>
 			<properties>
 				<skipTests>true</skipTests>

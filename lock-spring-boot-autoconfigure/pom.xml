@@ -393,6 +393,12 @@
 				<configuration>
 					<!-- It would outlive the build -->
 					<useDaemon>false</useDaemon>
+					<!-- Spring Boot 3 has Kotlin 1.9, whose compiler refuses a class path with newer metadata than 2.0 -->
+					<languageVersion>2.0</languageVersion>
+					<apiVersion>2.0</apiVersion>
+					<args>
+						<arg>-Xsuppress-version-warnings</arg>
+					</args>
 				</configuration>
 				<dependencies>
 					<dependency>

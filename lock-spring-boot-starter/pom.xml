@@ -15,8 +15,8 @@
 
 	<properties>
 		<!-- The versions of the oldest supported Spring Boot, so that no build tool raises an application's -->
-		<oldest.spring-boot>4.0.0</oldest.spring-boot>
-		<oldest.aspectj>1.9.25</oldest.aspectj>
+		<oldest.spring-boot>3.4.0</oldest.spring-boot>
+		<oldest.aspectj>1.9.22.1</oldest.aspectj>
 	</properties>
 
 	<dependencies>
@@ -25,12 +25,16 @@
 			<artifactId>lock-spring-boot-autoconfigure</artifactId>
 		</dependency>
 		<dependency>
+			<groupId>org.lockspring</groupId>
+			<artifactId>lock-spring-boot-3</artifactId>
+		</dependency>
+		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-starter</artifactId>
 			<version>${oldest.spring-boot}</version>
 		</dependency>
 		<dependency>
-			<!-- Not spring-boot-starter-aspectj: Spring Boot 3 does not manage it, and would be mixed with 4 -->
+			<!-- Not spring-boot-starter-aspectj: Spring Boot 3 has another name for it -->
 			<groupId>org.aspectj</groupId>
 			<artifactId>aspectjweaver</artifactId>
 			<version>${oldest.aspectj}</version>

@@ -74,6 +74,12 @@ class ArchitectureTests {
 
 	private static final String STATE = "internal.transaction";
 
+	/** What the code for both lines of Spring Boot shares. */
+	private static final String BOOT = "internal.boot";
+
+	/** Above autoconfigure, which imports it by name. */
+	private static final String BOOT_4 = "internal.boot4";
+
 	/** Layer 2, each the home of one library. They do not know each other. */
 	private static final Set<String> LIBRARIES = Set.of("redis", "etcd", "zookeeper", "jdbc", "mongodb");
 
@@ -141,7 +147,7 @@ class ArchitectureTests {
 	/** In core and annotation, which are loaded without it too. */
 	@ArchTest
 	static final ArchRule reactorStaysInTypesNamedAfterIt = noClasses().that()
-		.resideOutsideOfPackages(ROOT + "." + AUTOCONFIGURE + "..", ROOT + ".r2dbc..")
+		.resideOutsideOfPackages(ROOT + "." + AUTOCONFIGURE + "..", ROOT + "." + BOOT_4, ROOT + ".r2dbc..")
 		.and(isNotNamed("Reactive"))
 		.should()
 		.dependOnClassesThat()
@@ -302,9 +308,8 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(
-				Set.of("fencing", "backend", "sql", STATE, "core", "leader", "once", "assumption", AUTOCONFIGURE),
-				LIBRARIES, ENTRANCES)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", STATE, "core", "leader", "once",
+				"assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -325,6 +330,8 @@ class ArchitectureTests {
 		for (String feature : List.of("once", "assumption")) {
 			layers = layers.whereLayer(feature).mayOnlyAccessLayers("core", "backend", "root", "fencing", "internal");
 		}
+		layers = layers.whereLayer(BOOT).mayOnlyAccessLayers("assumption", "core", "root", "fencing");
+		layers = layers.whereLayer(BOOT_4).mayNotBeAccessedByAnyLayer();
 		for (String entrance : ENTRANCES) {
 			List<String> below = new ArrayList<>(
 					List.of("leader", "once", "assumption", "core", "root", "fencing", "internal"));
@@ -338,6 +345,9 @@ class ArchitectureTests {
 			if (entrance.equals("memory")) {
 				below.add("backend"); // a store, whose faults also end leases
 			}
+			if (entrance.equals("actuate")) {
+				below.add(BOOT);
+			}
 			if (entrance.equals("r2dbc")) {
 				below.add("sql");
 			}
@@ -347,7 +357,7 @@ class ArchitectureTests {
 	}
 
 	private static ArchRule stays(List<String> library, Set<String> homes) {
-		String[] allowed = Stream.concat(homes.stream(), Stream.of(AUTOCONFIGURE))
+		String[] allowed = Stream.concat(homes.stream(), Stream.of(AUTOCONFIGURE, BOOT_4))
 			.map((home) -> ROOT + "." + home + "..")
 			.toArray(String[]::new);
 		return noClasses().that()

@@ -21,8 +21,8 @@ class StarterTests {
 	 */
 	@Test
 	void starterBringsNoClientOfAStore() throws Exception {
-		assertThat(dependencies()).containsExactlyInAnyOrder("lock-spring-boot-autoconfigure", "spring-boot-starter",
-				"aspectjweaver");
+		assertThat(dependencies()).containsExactlyInAnyOrder("lock-spring-boot-autoconfigure", "lock-spring-boot-3",
+				"spring-boot-starter", "aspectjweaver");
 	}
 
 	@Test

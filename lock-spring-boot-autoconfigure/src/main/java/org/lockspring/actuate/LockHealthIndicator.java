@@ -1,14 +1,14 @@
 package org.lockspring.actuate;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
 
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.StoreProbe;
-import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.boot.LockHealth;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
@@ -22,6 +22,9 @@ import org.springframework.boot.health.contributor.Status;
  * <p>
  * The details also name the holder for which a caller of this instance has waited
  * longest. They never contain a key.
+ * <p>
+ * This class requires Spring Boot 4. Spring Boot 3 gets an equivalent bean of the same
+ * name.
  *
  * @since 0.1.0
  */
@@ -30,18 +33,9 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 	/**
 	 * Locks work, but an assumption behind them does not hold.
 	 */
-	public static final Status DEGRADED = new Status("DEGRADED");
+	public static final Status DEGRADED = new Status(LockHealth.DEGRADED);
 
-	/** A health request has no parameter for the length of its lists. */
-	private static final int MAX_LISTED = 100;
-
-	private final LockTemplate template;
-
-	private final StoreProbe stores;
-
-	private final LockAssumptions assumptions;
-
-	private final Supplier<List<FencingGuard>> guards;
+	private final LockHealth health;
 
 	/**
 	 * Create an indicator that claims no fencing token.
@@ -62,38 +56,13 @@ public final class LockHealthIndicator extends AbstractHealthIndicator implement
 	 */
 	public LockHealthIndicator(LockTemplate template, StoreProbe stores, LockAssumptions assumptions,
 			Supplier<List<FencingGuard>> guards) {
-		super("The health of the locks is not known");
-		this.template = template;
-		this.stores = stores;
-		this.assumptions = assumptions;
-		this.guards = guards;
+		super(LockHealth.UNKNOWN);
+		this.health = new LockHealth(template, stores, assumptions, guards);
 	}
 
 	@Override
 	protected void doHealthCheck(Health.Builder builder) {
-		List<String> unmet = this.assumptions.unmet().stream().map(LockAssumptions.Result::statement).toList();
-		builder.up();
-		if (!unmet.isEmpty()) {
-			builder.status(DEGRADED).withDetail("unmetAssumptions", unmet.stream().limit(MAX_LISTED).toList());
-		}
-		if (unmet.size() > MAX_LISTED) {
-			builder.withDetail("unmetAssumptionsTotal", unmet.size());
-		}
-		this.stores.probe(this.assumptions.modes(), this.guards.get()).forEach((store, failure) -> {
-			builder.withDetail(store, failure.map(Throwable::getMessage).orElse("grants locks"));
-			failure.ifPresent((reason) -> builder.down());
-		});
-		this.template.locks()
-			.stream()
-			.filter((lock) -> lock.heldBy() != null)
-			.max(Comparator.comparing(LocalLock::elapsed))
-			.ifPresent((lock) -> builder.withDetail("longestWait", describe(lock)));
-	}
-
-	private static String describe(LocalLock lock) {
-		String caller = lock.caller().isEmpty() ? "thread '" + lock.thread() + "'" : lock.caller();
-		return "%s has waited for %d s: the lock is held by %s".formatted(caller, lock.elapsed().toSeconds(),
-				lock.heldBy());
+		this.health.check(builder::status, builder::withDetail);
 	}
 
 }

@@ -12,15 +12,18 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockSettings;
 
+import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
+import org.springframework.beans.MutablePropertyValues;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.Ordered;
 import org.springframework.util.ClassUtils;
@@ -84,6 +87,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		super.setBeanFactory(beanFactory);
+		followProxySettings(beanFactory);
 		this.interceptor = new LockInterceptor((ConfigurableBeanFactory) beanFactory, this.mode);
 		if (this.mode == AdviceMode.ASPECTJ) {
 			DistributedLockAspect.connect(this.interceptor);
@@ -99,6 +103,23 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		};
 		advisor.setClassFilter(LockDeclarations::mayContain);
 		this.advisor = advisor;
+	}
+
+	/**
+	 * Create the same kind of proxy as for other advice. Spring Framework 7 shares these
+	 * settings itself; version 6 keeps them in the definition of its own post-processor.
+	 */
+	private void followProxySettings(BeanFactory beanFactory) {
+		String creator = AopConfigUtils.AUTO_PROXY_CREATOR_BEAN_NAME;
+		if (beanFactory instanceof ConfigurableListableBeanFactory beans && beans.containsBeanDefinition(creator)) {
+			MutablePropertyValues settings = beans.getBeanDefinition(creator).getPropertyValues();
+			if (Boolean.TRUE.equals(settings.get("proxyTargetClass"))) {
+				setProxyTargetClass(true);
+			}
+			if (Boolean.TRUE.equals(settings.get("exposeProxy"))) {
+				setExposeProxy(true);
+			}
+		}
 	}
 
 	@Override

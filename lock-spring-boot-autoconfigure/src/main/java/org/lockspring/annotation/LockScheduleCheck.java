@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -19,11 +20,11 @@ import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.FixedDelayTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
-import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.scheduling.config.TaskSchedulerRouter;
 
 /**
@@ -40,8 +41,8 @@ final class LockScheduleCheck {
 	/** Log one warning if the methods can occupy the whole scheduler. */
 	static void check(ListableBeanFactory beanFactory, Stream<LockedMethod> methods) {
 		List<LockedMethod> waiting = methods.filter(LockScheduleCheck::waitsOnScheduler).toList();
-		if (waiting.isEmpty()
-				|| !beanFactory.containsBean(TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME)) {
+		if (waiting.isEmpty() || beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false,
+				false).length == 0) {
 			return;
 		}
 		Object scheduler = scheduler(beanFactory);

@@ -15,6 +15,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.etcd.EtcdLockBackend;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -23,7 +24,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
-import org.springframework.boot.context.properties.PropertyMapper;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
@@ -69,7 +69,7 @@ class EtcdLockConfiguration implements AopInfrastructureBean {
 				.password(ByteSequence.from(details.getPassword(), StandardCharsets.UTF_8));
 		}
 		if (bundle != null || endpoints.stream().anyMatch((endpoint) -> "https".equals(endpoint.getScheme()))) {
-			builder.sslContext(sslContext((bundle != null) ? bundle : SslBundle.systemDefault()));
+			builder.sslContext(sslContext(bundle));
 		}
 		return builder.build();
 	}
@@ -78,13 +78,17 @@ class EtcdLockConfiguration implements AopInfrastructureBean {
 	 * Use the TLS implementation of the JDK, so that a bundle has the same meaning as
 	 * elsewhere, even if a native library is on the class path.
 	 */
-	private static SslContext sslContext(SslBundle bundle) throws SSLException {
-		SslContextBuilder builder = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-			.keyManager(bundle.getManagers().getKeyManagerFactory())
-			.trustManager(bundle.getManagers().getTrustManagerFactory());
-		PropertyMapper map = PropertyMapper.get();
-		map.from(bundle.getOptions()::getEnabledProtocols).to(builder::protocols);
-		map.from(bundle.getOptions()::getCiphers).as(List::of).to(builder::ciphers);
+	private static SslContext sslContext(@Nullable SslBundle bundle) throws SSLException {
+		SslContextBuilder builder = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
+		if (bundle != null) {
+			String[] ciphers = bundle.getOptions().getCiphers();
+			builder.keyManager(bundle.getManagers().getKeyManagerFactory())
+				.trustManager(bundle.getManagers().getTrustManagerFactory())
+				.protocols(bundle.getOptions().getEnabledProtocols());
+			if (ciphers != null) {
+				builder.ciphers(List.of(ciphers));
+			}
+		}
 		return builder.build();
 	}
 

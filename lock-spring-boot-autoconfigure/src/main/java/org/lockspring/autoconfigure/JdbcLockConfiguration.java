@@ -19,7 +19,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
 import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
@@ -75,11 +74,10 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 
 	/** Properties of the script that creates the table. */
 	@ConfigurationProperties("lock.jdbc")
-	static class SchemaProperties extends DatabaseInitializationProperties implements AopInfrastructureBean {
+	static class SchemaProperties extends TableScript {
 
-		@Override
-		public String getDefaultSchemaLocation() {
-			return LockTableInitializer.script("lock");
+		SchemaProperties() {
+			super("lock");
 		}
 
 	}

@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -9,7 +10,6 @@ import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Configures what creates the tables, and what checks them at startup. */
@@ -20,8 +20,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 class JdbcTablesConfiguration implements AopInfrastructureBean {
 
 	@Bean
-	TableSetup distributedLockTableSetup(LockTables tables, TableSetup.Settings settings, Environment environment) {
-		return new TableSetup(tables, settings, environment);
+	TableSetup distributedLockTableSetup(LockTables tables, TableSetup.Settings settings) {
+		return new TableSetup(tables, settings);
 	}
 
 	@Bean

@@ -1,18 +1,15 @@
 package org.lockspring.autoconfigure;
 
-import java.util.List;
 import java.util.Set;
 
-import org.lockspring.actuate.LockHealthIndicator;
 import org.lockspring.actuate.LocksEndpoint;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.StoreProbe;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.fencing.FencingGuard;
 import org.lockspring.once.LockRuns;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -24,10 +21,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
-import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
-import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -37,25 +33,8 @@ import org.springframework.context.annotation.Configuration;
  * @since 0.1.0
  */
 @AutoConfiguration(after = LockAutoConfiguration.class)
+@Import(BootSpecific.Health.class)
 public final class LockActuatorAutoConfiguration implements AopInfrastructureBean {
-
-	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnClass({ HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class })
-	@ConditionalOnEnabledHealthIndicator("lock")
-	@ConditionalOnBean({ LockTemplate.class, LockAssumptions.class })
-	@EnableConfigurationProperties(LockProperties.class)
-	static class Health implements AopInfrastructureBean {
-
-		/** The name of the bean is the name of the indicator. */
-		@Bean
-		@ConditionalOnMissingBean(name = { "lockHealthIndicator", "lockHealthContributor" })
-		LockHealthIndicator lockHealthIndicator(LockTemplate template, LockBackends backends, LockSettings settings,
-				LockAssumptions assumptions, ObjectProvider<FencingGuard> guards, LockProperties properties) {
-			return new LockHealthIndicator(template, new StoreProbe(backends, settings), assumptions,
-					() -> properties.fencing().claimOnAcquire() ? guards.orderedStream().toList() : List.of());
-		}
-
-	}
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ ConditionalOnAvailableEndpoint.class, Show.class })

@@ -4,9 +4,8 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.core.LockOperations;
-import org.lockspring.core.LockSettings;
-import org.lockspring.integration.IntegrationLockRegistry;
 import org.lockspring.shedlock.ShedLockProvider;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -17,9 +16,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.Ordered;
-import org.springframework.integration.support.locks.DistributedLock;
-import org.springframework.integration.support.locks.LockRegistry;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -31,20 +29,8 @@ import org.springframework.integration.support.locks.LockRegistry;
 @AutoConfiguration(after = LockAutoConfiguration.class)
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnBean(LockOperations.class)
+@Import(BootSpecific.Integration.class)
 public final class LockAdapterAutoConfiguration implements AopInfrastructureBean {
-
-	/** The interface {@link DistributedLock} exists since Spring Integration 7. */
-	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnClass(DistributedLock.class)
-	@ConditionalOnMissingBean(LockRegistry.class)
-	static class Integration implements AopInfrastructureBean {
-
-		@Bean
-		IntegrationLockRegistry distributedLockIntegrationRegistry(LockOperations operations, LockSettings settings) {
-			return new IntegrationLockRegistry(operations, LockMode.EFFICIENCY, settings.ttl());
-		}
-
-	}
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(LockProvider.class)

@@ -3,7 +3,6 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -23,8 +22,11 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockShutdown;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.boot.RedisAddress;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
+import reactor.core.publisher.Flux;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -36,9 +38,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails;
-import org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails.Node;
-import org.springframework.boot.thread.Threading;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.system.JavaVersion;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
@@ -51,7 +52,6 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.util.StringUtils;
-import reactor.core.publisher.Flux;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -60,7 +60,9 @@ import reactor.core.publisher.Flux;
  * @since 0.1.0
  */
 @AutoConfiguration(afterName = { "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration",
+		"org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration",
 		"org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+		"org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
 		"org.springframework.cloud.zookeeper.ZookeeperAutoConfiguration" })
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
@@ -155,7 +157,10 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	 */
 	private static Executor renewals(Environment environment) {
 		ThreadPoolTaskExecutor pool = new ThreadPoolTaskExecutor();
-		pool.setVirtualThreads(Threading.VIRTUAL.isActive(environment));
+		pool.setVirtualThreads(
+				JavaVersion.getJavaVersion().isEqualOrNewerThan(JavaVersion.TWENTY_ONE) && Binder.get(environment)
+					.bind("spring.threads.virtual.enabled", Boolean.class)
+					.orElseGet(() -> false));
 		pool.setThreadNamePrefix("lock-renewal-");
 		pool.setDaemon(true);
 		pool.setCorePoolSize(8);
@@ -198,41 +203,40 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnClass({ RedisConnectionFactory.class, DataRedisConnectionDetails.class })
+	@ConditionalOnClass(RedisConnectionFactory.class)
 	@ConditionalOnLocksEnabled
-	@Conditional(Redis.OnConnectionFactory.class)
+	@Conditional({ Redis.OnBootSupport.class, Redis.OnConnectionFactory.class })
+	@Import(BootSpecific.Redis.class)
 	static class Redis implements AopInfrastructureBean {
 
 		@Bean
 		@ConditionalOnMissingBean
 		RedisLockBackend distributedLockRedisBackend(ObjectProvider<RedisConnectionFactory> connectionFactory,
 				@LockRedisConnectionFactory ObjectProvider<RedisConnectionFactory> lockConnectionFactory,
-				LockProperties properties, ObjectProvider<DataRedisConnectionDetails> connectionDetails) {
+				LockProperties properties, RedisAddress address) {
 			RedisConnectionFactory marked = lockConnectionFactory.getIfAvailable();
 			return new RedisLockBackend((marked != null) ? marked : connectionFactory.getObject(),
-					properties.redis().fenceRetention(), (marked != null) ? "the address of @LockRedisConnectionFactory"
-							: address(connectionDetails.getIfUnique()));
+					properties.redis().fenceRetention(),
+					(marked != null) ? "the address of @LockRedisConnectionFactory" : address.description());
 		}
 
-		private static String address(@Nullable DataRedisConnectionDetails details) {
-			if (details == null) {
-				return "the application's RedisConnectionFactory";
-			}
-			if (details.getSentinel() != null) {
-				return "sentinel " + nodes(details.getSentinel().getNodes());
-			}
-			if (details.getCluster() != null) {
-				return "cluster " + nodes(details.getCluster().getNodes());
-			}
-			if (details.getMasterReplica() != null) {
-				return nodes(details.getMasterReplica().getNodes());
-			}
-			DataRedisConnectionDetails.Standalone standalone = details.getStandalone();
-			return (standalone != null) ? standalone.getHost() + ":" + standalone.getPort() : "an unknown address";
-		}
+		/** Without it, Redis is not meant for everything that can use it. */
+		static class OnBootSupport extends AnyNestedCondition {
 
-		private static String nodes(List<Node> nodes) {
-			return nodes.stream().map((node) -> node.host() + ":" + node.port()).collect(Collectors.joining(","));
+			OnBootSupport() {
+				super(ConfigurationPhase.PARSE_CONFIGURATION);
+			}
+
+			@ConditionalOnClass(name = "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails")
+			static class Boot4 {
+
+			}
+
+			@ConditionalOnClass(name = "org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails")
+			static class Boot3 {
+
+			}
+
 		}
 
 		static class OnConnectionFactory extends AnyNestedCondition {

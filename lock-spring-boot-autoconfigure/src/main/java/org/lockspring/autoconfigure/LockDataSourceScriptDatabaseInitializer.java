@@ -2,8 +2,6 @@ package org.lockspring.autoconfigure;
 
 import javax.sql.DataSource;
 
-import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
-
 /**
  * Creates the table {@code lock_entry}. A bean of this type replaces the auto-configured
  * one.
@@ -20,11 +18,10 @@ public class LockDataSourceScriptDatabaseInitializer extends LockTableInitialize
 	 */
 	@Deprecated(since = "0.1.0")
 	public LockDataSourceScriptDatabaseInitializer(DataSource dataSource, LockJdbcProperties properties) {
-		super(dataSource, properties);
+		super(dataSource, DeprecatedTableScript.of(properties));
 	}
 
-	LockDataSourceScriptDatabaseInitializer(DataSource dataSource, DatabaseInitializationProperties properties,
-			TableSetup setup) {
+	LockDataSourceScriptDatabaseInitializer(DataSource dataSource, TableScript properties, TableSetup setup) {
 		super(dataSource, properties, setup);
 	}
 

@@ -2,8 +2,6 @@ package org.lockspring.autoconfigure;
 
 import javax.sql.DataSource;
 
-import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
-
 /**
  * Creates the table {@code lock_fence}. A bean of this type replaces the auto-configured
  * one.
@@ -20,11 +18,10 @@ public class LockFenceDataSourceScriptDatabaseInitializer extends LockTableIniti
 	 */
 	@Deprecated(since = "0.1.0")
 	public LockFenceDataSourceScriptDatabaseInitializer(DataSource dataSource, LockFencingJdbcProperties properties) {
-		super(dataSource, properties);
+		super(dataSource, DeprecatedTableScript.of(properties));
 	}
 
-	LockFenceDataSourceScriptDatabaseInitializer(DataSource dataSource, DatabaseInitializationProperties properties,
-			TableSetup setup) {
+	LockFenceDataSourceScriptDatabaseInitializer(DataSource dataSource, TableScript properties, TableSetup setup) {
 		super(dataSource, properties, setup);
 	}
 

@@ -24,6 +24,7 @@ import org.lockspring.redis.RedisFencingGuard;
 import org.lockspring.transaction.DeferredRelease;
 import org.lockspring.transaction.TransactionFence;
 import org.mybatis.spring.SqlSessionHolder;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -38,7 +39,6 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -64,7 +64,8 @@ import org.springframework.util.function.SingletonSupplier;
  * @since 0.1.0
  */
 @AutoConfiguration(before = LockAutoConfiguration.class,
-		afterName = "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration")
+		afterName = { "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+				"org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration" })
 @ConditionalOnClass(TransactionExecutionListener.class)
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ LockFencingAutoConfiguration.TransactionFenceRegistrar.class, AutoCommitFencing.class,
@@ -158,11 +159,10 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		/** Properties of the script that creates the table. */
 		@ConfigurationProperties("lock.fencing.jdbc")
-		static class SchemaProperties extends DatabaseInitializationProperties implements AopInfrastructureBean {
+		static class SchemaProperties extends TableScript {
 
-			@Override
-			public String getDefaultSchemaLocation() {
-				return LockTableInitializer.script("fence");
+			SchemaProperties() {
+				super("fence");
 			}
 
 		}

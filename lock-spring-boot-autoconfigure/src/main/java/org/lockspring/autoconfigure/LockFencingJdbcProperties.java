@@ -5,7 +5,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 
 /**
- * A copy of the properties {@code lock.fencing.jdbc.*}. The library does not read it.
+ * A copy of the properties {@code lock.fencing.jdbc.*}. The library does not read it. It
+ * requires Spring Boot 4.
  *
  * @since 0.1.0
  * @deprecated in favor of {@link LockProperties#fencing()}
@@ -25,7 +26,7 @@ public class LockFencingJdbcProperties extends DatabaseInitializationProperties 
 
 	@Override
 	public String getDefaultSchemaLocation() {
-		return LockTableInitializer.script("fence");
+		return TableScript.location("fence");
 	}
 
 }

@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,9 +16,9 @@ import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
-import org.lockspring.web.FencedRequestFactory;
 import org.lockspring.web.FencedRequests;
-import org.lockspring.web.ReactiveFencedConnector;
+import reactor.core.publisher.Flux;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -27,27 +28,15 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
-import org.springframework.boot.http.client.HttpClientSettings;
-import org.springframework.boot.http.client.HttpRedirects;
-import org.springframework.boot.http.client.autoconfigure.ClientHttpRequestFactoryBuilderCustomizer;
-import org.springframework.boot.http.client.autoconfigure.reactive.ClientHttpConnectorBuilderCustomizer;
-import org.springframework.boot.http.client.reactive.ClientHttpConnectorBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.core.Ordered;
-import org.springframework.core.annotation.Order;
-import org.springframework.http.client.ClientHttpRequestFactory;
-import org.springframework.http.client.reactive.ClientHttpConnector;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.server.WebFilter;
 import org.springframework.web.servlet.DispatcherServlet;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -55,10 +44,12 @@ import reactor.core.publisher.Mono;
  *
  * @since 0.1.0
  */
-@AutoConfiguration(after = LockAutoConfiguration.class)
+@AutoConfiguration(after = LockAutoConfiguration.class,
+		afterName = { "org.springframework.boot.restclient.autoconfigure.RestClientAutoConfiguration",
+				"org.springframework.boot.autoconfigure.web.client.RestClientAutoConfiguration" })
 @ConditionalOnBean(LockSettings.class)
 @EnableConfigurationProperties(LockProperties.class)
-@Import(SenderGuardConfiguration.class)
+@Import({ SenderGuardConfiguration.class, TokenSendingConfiguration.class })
 public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -109,7 +100,13 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 		@Bean
 		WebFilter distributedLockFencingTokenFilter() {
 			return (exchange, chain) -> {
-				List<String> headers = exchange.getRequest().getHeaders().getOrEmpty(FencingTokenHeader.NAME);
+				// Spring Framework 7 has changed the signatures of 'get' and 'getOrEmpty'
+				List<String> headers = new ArrayList<>();
+				exchange.getRequest().getHeaders().forEach((name, values) -> {
+					if (name.equalsIgnoreCase(FencingTokenHeader.NAME)) {
+						headers.addAll(values);
+					}
+				});
 				return chain.filter(exchange)
 					.contextWrite((context) -> context.put(FencingTokenHeader.NAME, String.join(",", headers)));
 			};
@@ -157,48 +154,6 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 		@ConditionalOnMissingBean
 		FencedRequests distributedLockFencedRequests() {
 			return new FencedRequests();
-		}
-
-	}
-
-	/**
-	 * Adds tokens to the requests of {@code RestClient}, {@code RestTemplate} and HTTP
-	 * interfaces, which all use this builder.
-	 */
-	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnClass(ClientHttpRequestFactoryBuilderCustomizer.class)
-	static class Client implements AopInfrastructureBean {
-
-		@Bean
-		@Order(Ordered.LOWEST_PRECEDENCE)
-		ClientHttpRequestFactoryBuilderCustomizer<ClientHttpRequestFactoryBuilder<ClientHttpRequestFactory>> distributedLockRequestFactoryCustomizer(
-				LockProperties properties) {
-			List<String> hosts = properties.fencing().http().hosts();
-			return (builder) -> hosts.isEmpty() ? builder
-					: (settings) -> new FencedRequestFactory(builder.build(settings),
-							() -> builder.build(withoutRedirects(settings)), hosts);
-		}
-
-		static HttpClientSettings withoutRedirects(@Nullable HttpClientSettings settings) {
-			return ((settings != null) ? settings : HttpClientSettings.defaults())
-				.withRedirects(HttpRedirects.DONT_FOLLOW);
-		}
-
-	}
-
-	/** Adds tokens to the requests of {@code WebClient} and its HTTP interfaces. */
-	@Configuration(proxyBeanMethods = false)
-	@ConditionalOnClass({ ClientHttpConnectorBuilderCustomizer.class, Mono.class })
-	static class ReactiveClient implements AopInfrastructureBean {
-
-		@Bean
-		@Order(Ordered.LOWEST_PRECEDENCE)
-		ClientHttpConnectorBuilderCustomizer<ClientHttpConnectorBuilder<ClientHttpConnector>> distributedLockConnectorCustomizer(
-				LockProperties properties) {
-			List<String> hosts = properties.fencing().http().hosts();
-			return (builder) -> hosts.isEmpty() ? builder
-					: (settings) -> new ReactiveFencedConnector(builder.build(settings),
-							() -> builder.build(Client.withoutRedirects(settings)), hosts);
 		}
 
 	}

@@ -6,7 +6,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 
 /**
- * A copy of the properties {@code lock.jdbc.*}. The library does not read it.
+ * A copy of the properties {@code lock.jdbc.*}. The library does not read it. It requires
+ * Spring Boot 4.
  *
  * @since 0.1.0
  * @deprecated in favor of {@link LockProperties#jdbc()}
@@ -36,7 +37,7 @@ public class LockJdbcProperties extends DatabaseInitializationProperties impleme
 
 	@Override
 	public String getDefaultSchemaLocation() {
-		return LockTableInitializer.script("lock");
+		return TableScript.location("lock");
 	}
 
 }

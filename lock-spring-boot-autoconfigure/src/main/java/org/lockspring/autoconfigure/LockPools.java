@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -105,11 +106,8 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 		 */
 		static DataSource derivedFrom(DataSource application, Duration timeout) {
 			HikariDataSource origin = (HikariDataSource) application;
-			HikariDataSource pool = new HikariDataSource();
+			HikariDataSource pool = new DerivedPool(origin);
 			origin.copyStateTo(pool);
-			if (origin.getCredentialsProvider() == null) {
-				pool.setCredentialsProvider(origin::getCredentials);
-			}
 			pool.setPoolName((origin.getPoolName() != null) ? origin.getPoolName() + "-locks" : "locks");
 			pool.setRegisterMbeans(false);
 			pool.setMaximumPoolSize(SIZE);
@@ -124,6 +122,36 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 			// No isolation level: behind a proxy, it would stay on the application's
 			// sessions
 			return pool;
+		}
+
+	}
+
+	/**
+	 * Takes over the credentials of its origin. It keeps no minimum of connections, so it
+	 * connects only for a caller. HikariCP has a provider of credentials only since
+	 * version 7.
+	 */
+	private static final class DerivedPool extends HikariDataSource {
+
+		private final HikariDataSource origin;
+
+		DerivedPool(HikariDataSource origin) {
+			this.origin = origin;
+		}
+
+		@Override
+		public Connection getConnection() throws SQLException {
+			copyCredentials();
+			return super.getConnection();
+		}
+
+		private void copyCredentials() {
+			// Repeated, in case they change between the two reads
+			while (!Objects.equals(getUsername(), this.origin.getUsername())
+					|| !Objects.equals(getPassword(), this.origin.getPassword())) {
+				setUsername(this.origin.getUsername());
+				setPassword(this.origin.getPassword());
+			}
 		}
 
 	}

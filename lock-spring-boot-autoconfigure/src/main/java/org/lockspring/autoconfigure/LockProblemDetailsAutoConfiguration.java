@@ -30,7 +30,8 @@ import reactor.core.publisher.Mono;
  *
  * @since 0.1.0
  */
-@AutoConfiguration(beforeName = "org.springframework.boot.webflux.autoconfigure.error.ErrorWebFluxAutoConfiguration")
+@AutoConfiguration(beforeName = { "org.springframework.boot.webflux.autoconfigure.error.ErrorWebFluxAutoConfiguration",
+		"org.springframework.boot.autoconfigure.web.reactive.error.ErrorWebFluxAutoConfiguration" })
 @ConditionalOnSwitch(name = "lock.problem-details.enabled", matchIfMissing = true)
 public final class LockProblemDetailsAutoConfiguration implements AopInfrastructureBean {
 
@@ -63,7 +64,8 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(value = { Mono.class, WebExceptionHandler.class }, name = REACTIVE_ADVICE)
 	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-	@ConditionalOnMissingBean(type = "org.springframework.boot.webflux.error.ErrorWebExceptionHandler")
+	@ConditionalOnMissingBean(type = { "org.springframework.boot.webflux.error.ErrorWebExceptionHandler",
+			"org.springframework.boot.web.reactive.error.ErrorWebExceptionHandler" })
 	static class WebFlux implements AopInfrastructureBean {
 
 		@Bean

@@ -275,7 +275,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 
 		DataSource resolve(BeanFactory beanFactory) {
 			return StringUtils.hasText(this.dataSource) ? beanFactory.getBean(this.dataSource, DataSource.class)
-					: beanFactory.getBean(DataSource.class);
+					: DefaultBean.of(DataSource.class, beanFactory);
 		}
 
 	}

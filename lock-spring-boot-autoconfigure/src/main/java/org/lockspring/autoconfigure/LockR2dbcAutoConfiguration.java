@@ -45,8 +45,11 @@ import reactor.core.scheduler.Schedulers;
  *
  * @since 0.1.0
  */
-@AutoConfiguration(afterName = "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
-		beforeName = "org.springframework.boot.r2dbc.autoconfigure.R2dbcTransactionManagerAutoConfiguration",
+@AutoConfiguration(
+		afterName = { "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+				"org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration" },
+		beforeName = { "org.springframework.boot.r2dbc.autoconfigure.R2dbcTransactionManagerAutoConfiguration",
+				"org.springframework.boot.autoconfigure.r2dbc.R2dbcTransactionManagerAutoConfiguration" },
 		before = LockAutoConfiguration.class)
 @ConditionalOnClass({ ConnectionFactory.class, R2dbcTransactionManager.class })
 @EnableConfigurationProperties({ LockProperties.class, LockR2dbcAutoConfiguration.GuardProperties.class })

@@ -7,6 +7,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -15,7 +16,6 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -71,11 +71,10 @@ class LockRunConfiguration implements AopInfrastructureBean {
 
 	/** Properties of the script that creates the table. */
 	@ConfigurationProperties("lock.once")
-	static class SchemaProperties extends DatabaseInitializationProperties implements AopInfrastructureBean {
+	static class SchemaProperties extends TableScript {
 
-		@Override
-		public String getDefaultSchemaLocation() {
-			return LockTableInitializer.script("run");
+		SchemaProperties() {
+			super("run");
 		}
 
 	}

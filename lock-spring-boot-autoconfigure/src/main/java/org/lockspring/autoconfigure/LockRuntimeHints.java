@@ -3,7 +3,7 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockRetryPredicate;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
 
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
@@ -13,6 +13,7 @@ import org.springframework.aot.hint.ReflectionHints;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
+import org.springframework.context.event.ApplicationListenerMethodAdapter;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -25,8 +26,10 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 	public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
 		hints.resources().registerPattern("org/lockspring/jdbc/*.sql");
 		ReflectionHints reflection = hints.reflection();
-		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "kotlin.reflect.full.KClasses",
-				"kotlinx.coroutines.reactor.MonoKt", LockProblemDetailsAutoConfiguration.REACTIVE_ADVICE)) {
+		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "com.zaxxer.hikari.util.Credentials",
+				"kotlin.reflect.full.KClasses", "kotlinx.coroutines.reactor.MonoKt",
+				LockProblemDetailsAutoConfiguration.REACTIVE_ADVICE, HttpClientCheck.REQUEST_FACTORIES,
+				HttpClientCheck.WEB_CLIENTS)) {
 			reflection.registerTypeIfPresent(classLoader, optional);
 		}
 		for (String wrapped : List.of("org.springframework.jdbc.datasource.ConnectionProxy", "java.sql.Statement",
@@ -38,11 +41,19 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		}
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
-				MemberCategory.ACCESS_DECLARED_FIELDS);
+				(type) -> type.withField("mustRestoreAutoCommit"));
 		reflection.registerTypeIfPresent(classLoader, "org.hibernate.persister.entity.AbstractEntityPersister",
-				MemberCategory.ACCESS_DECLARED_FIELDS);
-		reflection.registerType(ReflectiveMethodInvocation.class, MemberCategory.ACCESS_DECLARED_FIELDS);
-		reflection.registerType(LockRetryPredicate.class, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
+				(type) -> type.withField("sqlWhereStringTemplate"));
+		reflection.registerTypeIfPresent(classLoader,
+				"org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl",
+				(type) -> type.withField("namedQueryMemento"));
+		reflection.registerType(ReflectiveMethodInvocation.class, (type) -> type.withField("currentInterceptorIndex"));
+		reflection.registerType(ApplicationListenerMethodAdapter.class,
+				(type) -> type.withMethod("getTargetMethod", List.of(), ExecutableMode.INVOKE));
+		reflection.registerType(RetryableLockFailures.class, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS,
+				MemberCategory.INVOKE_PUBLIC_METHODS);
+		reflection.registerTypeIfPresent(classLoader, "org.lockspring.LockRetryPredicate",
+				MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",

@@ -24,6 +24,9 @@ final class LockServiceConnections {
 
 	private static final int ZOOKEEPER_PORT = 2181;
 
+	/** Before, a service connection has no way to declare SSL. */
+	private static final boolean SSL = BootVersion.current().isAtLeast(3, 5);
+
 	private LockServiceConnections() {
 	}
 
@@ -52,7 +55,7 @@ final class LockServiceConnections {
 
 			@Override
 			public @Nullable SslBundle getSslBundle() {
-				return super.getSslBundle();
+				return SSL ? super.getSslBundle() : null;
 			}
 
 		}
@@ -87,7 +90,7 @@ final class LockServiceConnections {
 
 			@Override
 			public @Nullable SslBundle getSslBundle() {
-				return getSslBundle(this.service);
+				return SSL ? getSslBundle(this.service) : null;
 			}
 
 		}
@@ -121,7 +124,7 @@ final class LockServiceConnections {
 
 			@Override
 			public @Nullable SslBundle getSslBundle() {
-				return super.getSslBundle();
+				return SSL ? super.getSslBundle() : null;
 			}
 
 		}
@@ -156,7 +159,7 @@ final class LockServiceConnections {
 
 			@Override
 			public @Nullable SslBundle getSslBundle() {
-				return getSslBundle(this.service);
+				return SSL ? getSslBundle(this.service) : null;
 			}
 
 		}

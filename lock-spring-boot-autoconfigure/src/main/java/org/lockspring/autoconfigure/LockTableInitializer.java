@@ -18,7 +18,7 @@ import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
+
 import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResolver;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.core.io.ByteArrayResource;
@@ -38,36 +38,30 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 
 	private final LockTables tables;
 
-	/** The table, as {@link #script} names it; {@code null} for a script of the user. */
+	/**
+	 * The table, as {@link TableScript} names it; {@code null} for a script of the user.
+	 */
 	private final @Nullable String table;
 
-	LockTableInitializer(DataSource dataSource, DatabaseInitializationProperties properties) {
-		this(dataSource, properties, TableSetup.of(properties));
+	LockTableInitializer(DataSource dataSource, TableScript properties) {
+		this(dataSource, properties, TableSetup.defaults());
 	}
 
-	LockTableInitializer(DataSource dataSource, DatabaseInitializationProperties properties, TableSetup setup) {
+	LockTableInitializer(DataSource dataSource, TableScript properties, TableSetup setup) {
 		super(dataSource, settings(dataSource, properties, setup));
 		this.tables = setup.tables();
 		this.table = table(properties);
 	}
 
-	private static @Nullable String table(DatabaseInitializationProperties properties) {
+	private static @Nullable String table(TableScript properties) {
 		return Stream.of("lock", "fence", "run")
-			.filter((table) -> script(table).equals(properties.getSchema()))
+			.filter((table) -> TableScript.location(table).equals(properties.getSchema()))
 			.findFirst()
 			.orElse(null);
 	}
 
-	/**
-	 * Return the default location of a script: {@code lock}, {@code fence} or
-	 * {@code run}.
-	 */
-	static String script(String table) {
-		return "optional:classpath:org/lockspring/jdbc/schema-" + table + "-@@platform@@.sql";
-	}
-
-	private static DatabaseInitializationSettings settings(DataSource dataSource,
-			DatabaseInitializationProperties properties, TableSetup setup) {
+	private static DatabaseInitializationSettings settings(DataSource dataSource, TableScript properties,
+			TableSetup setup) {
 		DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
 		settings.setMode(setup.mode(properties));
 		settings.setContinueOnError(properties.isContinueOnError());
@@ -82,8 +76,7 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 		return settings;
 	}
 
-	private static List<String> locations(DataSource dataSource, DatabaseInitializationProperties properties,
-			LockTables tables) {
+	private static List<String> locations(DataSource dataSource, TableScript properties, LockTables tables) {
 		PlatformPlaceholderDatabaseDriverResolver resolver = new PlatformPlaceholderDatabaseDriverResolver();
 		String platform = properties.getPlatform();
 		if (StringUtils.hasText(platform)) {

@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
+import java.util.Optional;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -9,13 +10,13 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockSettings;
 import org.lockspring.redis.RedlockBackend;
 import org.lockspring.redis.RedlockSettings;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
-import org.springframework.boot.context.properties.PropertyMapper;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
@@ -63,9 +64,8 @@ class RedlockConfiguration implements AopInfrastructureBean {
 		SslOptions.Builder options = SslOptions.builder()
 			.keyManager(bundle.getManagers().getKeyManagerFactory())
 			.trustManager(bundle.getManagers().getTrustManagerFactory());
-		PropertyMapper map = PropertyMapper.get();
-		map.from(bundle.getOptions()::getEnabledProtocols).to(options::protocols);
-		map.from(bundle.getOptions()::getCiphers).to(options::cipherSuites);
+		Optional.ofNullable(bundle.getOptions().getEnabledProtocols()).ifPresent(options::protocols);
+		Optional.ofNullable(bundle.getOptions().getCiphers()).ifPresent(options::cipherSuites);
 		return options.build();
 	}
 

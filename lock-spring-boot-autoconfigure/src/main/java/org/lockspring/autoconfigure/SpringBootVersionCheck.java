@@ -1,7 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.springframework.boot.SpringBootVersion;
+
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -13,14 +13,14 @@ class SpringBootVersionCheck implements ApplicationContextInitializer<Configurab
 
 	@Override
 	public void initialize(ConfigurableApplicationContext context) {
-		check(SpringBootVersion.getVersion());
+		check(BootVersion.current().name());
 	}
 
 	static void check(String version) {
-		if (version.matches("[1-3]\\..*")) {
+		if (!new BootVersion(version).isAtLeast(3, 4)) {
 			throw new InvalidLockDefinitionException("lock-spring-boot-starter",
-					"it requires Spring Boot 4, but the application runs on Spring Boot " + version,
-					"Upgrade to Spring Boot 4.0 or later, or remove the starter");
+					"it requires Spring Boot 3.4 or later, but the application runs on Spring Boot " + version,
+					"Upgrade Spring Boot, or remove the starter");
 		}
 	}
 

@@ -4,10 +4,12 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -132,8 +134,16 @@ final class LeaderListener implements GenericApplicationListener {
 	/** Return the condition of a listener method; empty if there is none. */
 	String condition() {
 		EventListener annotation = (this.target instanceof ApplicationListenerMethodAdapter method)
-				? AnnotatedElementUtils.findMergedAnnotation(method.getTargetMethod(), EventListener.class) : null;
+				? AnnotatedElementUtils.findMergedAnnotation(targetMethod(method), EventListener.class) : null;
 		return (annotation != null) ? annotation.condition() : "";
+	}
+
+	/** The getter is protected before Spring Framework 7. */
+	private static Method targetMethod(ApplicationListenerMethodAdapter listener) {
+		Method getter = Objects
+			.requireNonNull(ReflectionUtils.findMethod(ApplicationListenerMethodAdapter.class, "getTargetMethod"));
+		ReflectionUtils.makeAccessible(getter);
+		return (Method) Objects.requireNonNull(ReflectionUtils.invokeMethod(getter, listener));
 	}
 
 	@Override
@@ -186,7 +196,7 @@ final class LeaderListener implements GenericApplicationListener {
 	@Override
 	public String toString() {
 		if (this.target instanceof ApplicationListenerMethodAdapter listener) {
-			Method method = listener.getTargetMethod();
+			Method method = targetMethod(listener);
 			return ClassUtils.getShortName(method.getDeclaringClass()) + "#" + method.getName();
 		}
 		return (this.beanName != null) ? "Bean '" + this.beanName + "'" : this.target.getClass().getName();

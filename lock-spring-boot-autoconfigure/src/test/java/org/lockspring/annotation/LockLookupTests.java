@@ -11,7 +11,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 
+import org.springframework.aop.framework.AopContext;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.context.annotation.EnableAspectJAutoProxy;
 import org.springframework.core.annotation.AliasFor;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -40,6 +42,13 @@ class LockLookupTests {
 				onClass.run();
 				assertThat(backend.events).containsExactly("acquired class", "released class");
 			});
+	}
+
+	@Test
+	void proxyIsExposedIfTheApplicationAsksForIt() {
+		Locks.application(Exposing.class)
+			.run((context) -> assertThat(context.getBean(Exposing.class).proxy())
+				.isSameAs(context.getBean(Exposing.class)));
 	}
 
 	@Test
@@ -505,6 +514,16 @@ class LockLookupTests {
 		@Override
 		@DistributedLock("c")
 		public void run() {
+		}
+
+	}
+
+	@EnableAspectJAutoProxy(exposeProxy = true)
+	static class Exposing {
+
+		@DistributedLock("exposing")
+		public Object proxy() {
+			return AopContext.currentProxy();
 		}
 
 	}

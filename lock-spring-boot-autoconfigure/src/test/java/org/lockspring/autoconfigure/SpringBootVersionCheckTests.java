@@ -6,6 +6,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.test.context.FilteredClassLoader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -15,15 +16,15 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 class SpringBootVersionCheckTests {
 
 	@ParameterizedTest
-	@ValueSource(strings = { "2.7.18", "3.5.7" })
+	@ValueSource(strings = { "2.7.18", "3.0.0", "3.3.13" })
 	void olderVersionIsRefusedByName(String version) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
 			.isThrownBy(() -> SpringBootVersionCheck.check(version))
-			.withMessageContainingAll("requires Spring Boot 4", version);
+			.withMessageContainingAll("requires Spring Boot 3.4", version);
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "4.0.0", "4.2.0-M1", "10.0.0" })
+	@ValueSource(strings = { "3.4.0", "3.10.0", "4.0.0", "4.2.0-M1", "10.0.0" })
 	void laterVersionIsAccepted(String version) {
 		assertThatNoException().isThrownBy(() -> SpringBootVersionCheck.check(version));
 	}
@@ -31,6 +32,15 @@ class SpringBootVersionCheckTests {
 	@Test
 	void everyApplicationIsChecked() {
 		assertThat(new SpringApplication().getInitializers()).hasAtLeastOneElementOfType(SpringBootVersionCheck.class);
+	}
+
+	@Test
+	void missingModuleForSpringBoot3IsNamed() {
+		ClassLoader without = new FilteredClassLoader("org.lockspring.internal.boot3");
+		assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> new BootSpecific.HttpClients().className(new BootVersion("3.5.16"), without))
+			.withMessageContainingAll("3.5.16", "lock-spring-boot-3", "lock-spring-boot-starter");
+		assertThat(new BootSpecific.HttpClients().className(new BootVersion("4.0.0"), without)).contains(".boot4.");
 	}
 
 }

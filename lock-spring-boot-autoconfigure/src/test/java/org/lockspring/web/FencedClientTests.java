@@ -25,33 +25,26 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.autoconfigure.LockAutoConfiguration;
-import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.core.ReactiveLockTemplate;
+
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
-import org.springframework.boot.http.client.autoconfigure.HttpClientAutoConfiguration;
-import org.springframework.boot.http.client.autoconfigure.imperative.ImperativeHttpClientAutoConfiguration;
-import org.springframework.boot.http.client.autoconfigure.reactive.ReactiveHttpClientAutoConfiguration;
-import org.springframework.boot.http.client.autoconfigure.service.HttpServiceClientPropertiesAutoConfiguration;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.restclient.RestTemplateBuilder;
-import org.springframework.boot.restclient.autoconfigure.RestClientAutoConfiguration;
-import org.springframework.boot.restclient.autoconfigure.RestTemplateAutoConfiguration;
-import org.springframework.boot.restclient.autoconfigure.service.HttpServiceClientAutoConfiguration;
-import org.springframework.boot.webclient.autoconfigure.WebClientAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.http.HttpMethod;
-import org.springframework.http.client.ClientHttpRequestFactory;
+import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
+import org.springframework.web.client.support.RestClientAdapter;
 import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.service.annotation.GetExchange;
+import org.springframework.web.service.invoker.HttpServiceProxyFactory;
 import org.springframework.web.service.registry.ImportHttpServices;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,9 +68,9 @@ class FencedClientTests {
 		server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 		server.createContext("/", FencedClientTests::answer);
 		server.start();
-		SpringApplication application = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-			.properties("lock.efficiency.backend=memory", "lock.correctness.backend=memory",
-					"lock.fencing.http.hosts=other.example.com, localhost:" + server.getAddress().getPort(),
+		SpringApplication application = ClientApplication.with(ClientApplication.ALL_CLIENTS)
+			.sources(Application.class)
+			.properties("lock.fencing.http.hosts=other.example.com, localhost:" + server.getAddress().getPort(),
 					"spring.http.serviceclient.default.base-url=" + url("localhost", "/"))
 			.build();
 		context = application.run();
@@ -140,7 +133,9 @@ class FencedClientTests {
 			return null;
 		});
 		client.get(url("localhost", "/redirected"));
-		assertThat(received).endsWith("", "");
+		// The WebClient of Spring Boot 3.4 follows no redirects by default
+		boolean follows = client != Client.WEB_CLIENT || !SpringBootVersion.getVersion().startsWith("3.4.");
+		assertThat(received.subList(2, received.size())).isEqualTo(follows ? List.of("", "") : List.of(""));
 	}
 
 	@ParameterizedTest
@@ -211,8 +206,8 @@ class FencedClientTests {
 	void hostThatCouldNeverMatchIsRefused() {
 		for (String host : List.of("http://ledger", "ledger/path", "*.example.com", "user@ledger", "")) {
 			assertThatExceptionOfType(InvalidLockDefinitionException.class)
-				.isThrownBy(() -> new FencedRequestFactory(context.getBean(ClientHttpRequestFactory.class),
-						() -> context.getBean(ClientHttpRequestFactory.class), List.of(host)))
+				.isThrownBy(() -> new FencedRequestFactory(new SimpleClientHttpRequestFactory(),
+						SimpleClientHttpRequestFactory::new, List.of(host)))
 				.withMessageContaining("lock.fencing.http.hosts");
 		}
 	}
@@ -260,13 +255,18 @@ class FencedClientTests {
 	}
 
 	@Configuration(proxyBeanMethods = false)
-	@ImportAutoConfiguration({ HttpClientAutoConfiguration.class, ImperativeHttpClientAutoConfiguration.class,
-			ReactiveHttpClientAutoConfiguration.class, RestClientAutoConfiguration.class,
-			RestTemplateAutoConfiguration.class, WebClientAutoConfiguration.class,
-			HttpServiceClientPropertiesAutoConfiguration.class, HttpServiceClientAutoConfiguration.class,
-			LockAutoConfiguration.class, LockHttpAutoConfiguration.class })
 	@ImportHttpServices(Orders.class)
 	static class Application {
+
+		/** Spring Boot 3 has no {@code @ImportHttpServices}. */
+		@Bean
+		@ConditionalOnMissingClass("org.springframework.web.service.registry.ImportHttpServices")
+		Orders orders(RestClient.Builder builder) {
+			return HttpServiceProxyFactory
+				.builderFor(RestClientAdapter.create(builder.baseUrl(url("localhost", "/")).build()))
+				.build()
+				.createClient(Orders.class);
+		}
 
 	}
 

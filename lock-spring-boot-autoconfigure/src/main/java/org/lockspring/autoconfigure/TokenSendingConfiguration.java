@@ -1,0 +1,56 @@
+package org.lockspring.autoconfigure;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionMessage;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.web.client.RestClient;
+
+/** Makes the HTTP clients that Spring Boot configures send fencing tokens. */
+@Configuration(proxyBeanMethods = false)
+@EnableConfigurationProperties(Intentions.class)
+@Import(BootSpecific.HttpClients.class)
+class TokenSendingConfiguration implements AopInfrastructureBean {
+
+	@Bean
+	HttpClientCheck distributedLockHttpClientCheck(ListableBeanFactory beanFactory, LockProperties properties,
+			Intentions intentions) {
+		return new HttpClientCheck(beanFactory, properties.fencing().http().hosts(), intentions);
+	}
+
+	/**
+	 * A WebFlux application with virtual threads may get a {@code RestClient} whose
+	 * builder of request factories is no bean.
+	 */
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass({ RestClient.class, ClientHttpRequestFactoryBuilder.class })
+	@ConditionalOnBean(RestClient.Builder.class)
+	@Conditional(OnHosts.class)
+	static class MissingBuilder implements AopInfrastructureBean {
+
+		@Bean
+		@ConditionalOnMissingBean
+		ClientHttpRequestFactoryBuilder<?> distributedLockRequestFactoryBuilder() {
+			return ClientHttpRequestFactoryBuilder.detect();
+		}
+
+	}
+
+	static class OnHosts extends OnPropertyListCondition {
+
+		OnHosts() {
+			super(HttpClientCheck.HOSTS, () -> ConditionMessage.forCondition("Receivers of fencing tokens"));
+		}
+
+	}
+
+}

@@ -1,0 +1,40 @@
+package org.lockspring.internal.boot;
+
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * Replaces a builder of HTTP connections with one whose requests get tokens. Spring
+ * Boot's customizers would not reach a builder that the application declares.
+ *
+ * @param <T> the interface of the builders
+ * @param beans has the definitions of the beans
+ * @param type the interface of the builders
+ * @param hosts supplies the hosts that receive tokens
+ * @param fence returns the replacement for a builder and these hosts
+ */
+public record BuilderFencing<T>(ConfigurableListableBeanFactory beans, Class<? super T> type,
+		Supplier<List<String>> hosts,
+		BiFunction<T, List<String>, T> fence) implements BeanPostProcessor, AopInfrastructureBean {
+
+	@Override
+	@SuppressWarnings("unchecked")
+	public Object postProcessAfterInitialization(Object bean, String name) {
+		// The application may inject a bean by its more specific type
+		if (!this.type.isInstance(bean) || !this.beans.containsBeanDefinition(name)
+				|| !this.beans.getMergedBeanDefinition(name)
+					.getResolvableType()
+					.toClass()
+					.isAssignableFrom(this.type)) {
+			return bean;
+		}
+		List<String> receivers = this.hosts.get();
+		return receivers.isEmpty() ? bean : this.fence.apply((T) bean, receivers);
+	}
+
+}

@@ -1,0 +1,15 @@
+package org.lockspring.internal.boot;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/**
+ * Where the application's Redis is, for messages.
+ *
+ * @param description never contains credentials
+ */
+public record RedisAddress(String description) implements AopInfrastructureBean {
+
+	/** The address of a connection factory that has no connection details. */
+	public static final RedisAddress UNKNOWN = new RedisAddress("the application's RedisConnectionFactory");
+
+}

@@ -1,0 +1,7 @@
+/**
+ * What the code for Spring Boot 3 and for Spring Boot 4 has in common. No API.
+ */
+@NullMarked
+package org.lockspring.internal.boot;
+
+import org.jspecify.annotations.NullMarked;
