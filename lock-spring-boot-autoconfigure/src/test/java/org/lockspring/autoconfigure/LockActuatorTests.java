@@ -69,7 +69,7 @@ class LockActuatorTests {
 		redis = RedisServer.start("maxmemory 100mb", "appendonly yes", "appendfsync always");
 		application = run("management.endpoint.locks.access=unrestricted",
 				"management.endpoint.locks.show-keys=when-authorized", "lock.assumptions.interval=100ms",
-				"management.endpoint.health.show-details=always",
+				"management.endpoint.health.show-details=always", "management.endpoint.health.probes.enabled=true",
 				"management.endpoint.health.group.readiness.include=readinessState,lock");
 		other = run("lock.instance-name=host-2");
 		template = application.getBean(LockTemplate.class);
@@ -92,12 +92,12 @@ class LockActuatorTests {
 	@Test
 	void healthFollowsTheStoreAndTheAssumptions() {
 		template.execute("used", (lease) -> true);
-		assertThat(get("/health/lock", null))
-			.isEqualTo("200 {\"details\":{\"redis\":\"grants locks\"},\"status\":\"UP\"}");
+		assertThat(get("/health/lock", null)).isIn("200 {\"details\":{\"redis\":\"grants locks\"},\"status\":\"UP\"}",
+				"200 {\"status\":\"UP\",\"details\":{\"redis\":\"grants locks\"}}");
 		redis.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
 		await().until(() -> get("/health/lock", null).contains("\"status\":\"DEGRADED\""));
 		assertThat(get("/health/lock", null)).startsWith("200 ").contains("Redis does not evict lock entries");
-		assertThat(get("/health/readiness", null)).startsWith("200 ").endsWith("\"status\":\"UP\"}");
+		assertThat(get("/health/readiness", null)).matches("200 (\\{\"status\":\"UP\".*|.*\"status\":\"UP\"})");
 		redis.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
 		await().until(() -> get("/health/lock", null).contains("\"status\":\"UP\""));
 		// It still answers a ping

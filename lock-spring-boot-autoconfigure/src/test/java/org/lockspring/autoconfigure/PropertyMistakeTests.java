@@ -15,10 +15,12 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
 import org.lockspring.memory.MemoryLockBackend;
+
 import org.springframework.aot.AotDetector;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -38,6 +40,7 @@ import org.springframework.core.io.ByteArrayResource;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 /** Names and values of properties that silently remove the protection. */
 class PropertyMistakeTests {
@@ -115,6 +118,8 @@ class PropertyMistakeTests {
 			"LOCK_ETCD_PASSWORD_FILE=/a", "LOCK_WAIT_TIME=5s", "LOCK_WAITTIME=5s", "LOCK_HAND_OVER_MAX_TIME=5ms",
 			"LOCK_FENCING_HTTP_HOSTS_0=a", "LOCK_FENCING_HTTP_HOSTS_0_=a" })
 	void validOrForeignNameIsNotReported(String line) {
+		assumeFalse(line.endsWith("=") && SpringBootVersion.getVersion().startsWith("3."),
+				"its binder refuses an empty group");
 		assertThat(reports(line)).isEmpty();
 	}
 

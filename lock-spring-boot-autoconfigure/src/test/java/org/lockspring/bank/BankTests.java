@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * repeats the calls, but not their interleaving.
  */
 @Tag("slow")
+@Tag("matrix")
 @UsesServer("redis")
 class BankTests {
 

@@ -17,6 +17,7 @@ import org.lockspring.transaction.LockedTransactionTemplate;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.resilience.annotation.Retryable;
+import org.springframework.retry.annotation.Backoff;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -140,7 +141,10 @@ class Counter {
 		});
 	}
 
+	/** Spring Boot 3 enables Spring Retry instead, and ignores the first annotation. */
 	@Retryable(predicate = LockRetryPredicate.class, delay = 1)
+	@org.springframework.retry.annotation.Retryable(maxAttempts = 4, backoff = @Backoff(1),
+			exceptionExpression = "new org.lockspring.RetryableLockFailures().test(#root)")
 	public void retry(Call call, Runnable inner) {
 		inner.run();
 	}

@@ -23,8 +23,10 @@ import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -48,6 +50,7 @@ import org.springframework.messaging.support.GenericMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 /**
  * Components of Spring Integration in two instances of one application, which share only
@@ -62,6 +65,7 @@ class IntegrationComponentsTests {
 	@ParameterizedTest
 	@EnumSource
 	void instancesDoNotHandleRequestsAtTheSameTime(Store store) {
+		assumeFalse(SpringBootVersion.getVersion().startsWith("3.4."), "its Spring Integration has no such advice");
 		try (ConfigurableApplicationContext one = store.start(); ConfigurableApplicationContext two = store.start()) {
 			send(one, () -> assertThatExceptionOfType(MessagingException.class).isThrownBy(() -> send(two, () -> {
 			})).withCauseInstanceOf(TimeoutException.class));
@@ -174,19 +178,26 @@ class IntegrationComponentsTests {
 			LockAutoConfiguration.class, LockAdapterAutoConfiguration.class })
 	static class Application {
 
-		@Bean
-		LockRequestHandlerAdvice lock(LockRegistry<?> locks) {
-			LockRequestHandlerAdvice advice = new LockRequestHandlerAdvice(locks, "account");
-			advice.setWaitLockDuration(Duration.ofMillis(50));
-			return advice;
-		}
+		/** Since Spring Integration 6.5. */
+		@Configuration(proxyBeanMethods = false)
+		@ConditionalOnClass(LockRequestHandlerAdvice.class)
+		static class Requests {
 
-		@Bean
-		IntegrationFlow requests(LockRequestHandlerAdvice lock) {
-			return (flow) -> flow.handle(Runnable.class, (request, headers) -> {
-				request.run();
-				return null;
-			}, (endpoint) -> endpoint.advice(lock));
+			@Bean
+			LockRequestHandlerAdvice lock(LockRegistry<?> locks) {
+				LockRequestHandlerAdvice advice = new LockRequestHandlerAdvice(locks, "account");
+				advice.setWaitLockDuration(Duration.ofMillis(50));
+				return advice;
+			}
+
+			@Bean
+			IntegrationFlow requests(LockRequestHandlerAdvice lock) {
+				return (flow) -> flow.handle(Runnable.class, (request, headers) -> {
+					request.run();
+					return null;
+				}, (endpoint) -> endpoint.advice(lock));
+			}
+
 		}
 
 		@Bean

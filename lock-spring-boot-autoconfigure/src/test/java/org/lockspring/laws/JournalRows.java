@@ -1,6 +1,5 @@
 package org.lockspring.laws;
 
-import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.IntFunction;
 
@@ -20,14 +19,13 @@ import org.jooq.impl.DSL;
 import org.lockspring.laws.Journal.Access;
 import org.mybatis.spring.SqlSessionTemplate;
 import org.mybatis.spring.transaction.SpringManagedTransactionFactory;
+
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.jdbc.core.JdbcAggregateTemplate;
-import org.springframework.data.jdbc.core.convert.DataAccessStrategyFactory;
-import org.springframework.data.jdbc.core.convert.MappingJdbcConverter;
-import org.springframework.data.jdbc.core.convert.QueryMappingConfiguration;
-import org.springframework.data.jdbc.core.dialect.DialectResolver;
 import org.springframework.data.jdbc.core.mapping.JdbcMappingContext;
+import org.springframework.data.jdbc.repository.config.AbstractJdbcConfiguration;
 import org.springframework.data.relational.core.mapping.Table;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
@@ -73,13 +71,13 @@ record JournalRows(IntFunction<String> reader, BiConsumer<Integer, String> write
 	}
 
 	private static JournalRows dataJdbc(DataSource dataSource) {
-		NamedParameterJdbcTemplate jdbc = new NamedParameterJdbcTemplate(dataSource);
-		JdbcMappingContext mapping = new JdbcMappingContext();
-		mapping.setForceQuote(false);
-		MappingJdbcConverter converter = new MappingJdbcConverter(mapping, (id, path) -> List.of());
-		JdbcAggregateTemplate aggregates = new JdbcAggregateTemplate(converter, new DataAccessStrategyFactory(converter,
-				jdbc, DialectResolver.getDialect(jdbc.getJdbcOperations()), QueryMappingConfiguration.EMPTY)
-			.create());
+		// The constructors of its beans differ between the versions of Spring Data
+		AnnotationConfigApplicationContext beans = new AnnotationConfigApplicationContext();
+		beans.registerBean(NamedParameterJdbcTemplate.class, () -> new NamedParameterJdbcTemplate(dataSource));
+		beans.register(AbstractJdbcConfiguration.class);
+		beans.refresh();
+		beans.getBean(JdbcMappingContext.class).setForceQuote(false);
+		JdbcAggregateTemplate aggregates = beans.getBean(JdbcAggregateTemplate.class);
 		return new JournalRows((id) -> aggregates.findById(id, Aggregate.class).letters(),
 				(id, letters) -> aggregates.update(new Aggregate(id, letters)));
 	}

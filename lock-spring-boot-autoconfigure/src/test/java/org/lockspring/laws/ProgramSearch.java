@@ -41,8 +41,9 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 			Verdict verdict = check(program);
 			counts.merge(verdict.label(), 1, Integer::sum);
 			if (verdict.violated()) {
-				String violation = shrink(program, verdict);
 				// A long run shows its findings before it ends
+				System.out.println("Shrinking " + program + ": " + verdict);
+				String violation = shrink(program, verdict);
 				System.out.println(violation);
 				violations.add(violation);
 				if (--shrinks <= 0) {

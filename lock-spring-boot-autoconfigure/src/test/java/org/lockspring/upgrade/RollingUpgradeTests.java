@@ -28,6 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * tables and rows of the release.
  */
 @Tag("slow")
+@Tag("matrix")
 @Tag("releases")
 @UsesServer("postgresql")
 class RollingUpgradeTests {

@@ -1,0 +1,77 @@
+package org.lockspring.testing;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherConfig;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+class SlowTestSampleTests {
+
+	private static final List<String> ran = new CopyOnWriteArrayList<>();
+
+	@Test
+	void consecutiveSeedsRunEachSlowTestOnceAndFastOnesAlways() {
+		ran.clear();
+		for (int seed = 7; seed < 7 + SlowTestSample.PARTS; seed++) {
+			run(String.valueOf(seed));
+		}
+		assertThat(ran).containsExactlyInAnyOrder("slow", "case 1", "case 2", "case 3", "single", "fast", "fast",
+				"fast", "fast");
+	}
+
+	@Test
+	void withoutASeedEverythingRuns() {
+		ran.clear();
+		run("");
+		assertThat(ran).containsExactlyInAnyOrder("slow", "case 1", "case 2", "case 3", "single", "fast");
+	}
+
+	private static void run(String seed) {
+		LauncherFactory.create(LauncherConfig.builder().enableTestExecutionListenerAutoRegistration(false).build())
+			.execute(LauncherDiscoveryRequestBuilder.request()
+				.selectors(DiscoverySelectors.selectClass(Mixed.class), DiscoverySelectors.selectClass(Matrix.class))
+				.configurationParameter("test.sample", seed)
+				.build());
+	}
+
+	static class Mixed {
+
+		@Test
+		void fast() {
+			ran.add("fast");
+		}
+
+		@Test
+		@Tag("slow")
+		void slow() {
+			ran.add("slow");
+		}
+
+	}
+
+	@Tag("matrix")
+	static class Matrix {
+
+		@ParameterizedTest
+		@ValueSource(ints = { 1, 2, 3 })
+		void cases(int number) {
+			ran.add("case " + number);
+		}
+
+		@Test
+		void single() {
+			ran.add("single");
+		}
+
+	}
+
+}

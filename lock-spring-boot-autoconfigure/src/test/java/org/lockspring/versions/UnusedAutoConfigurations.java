@@ -1,0 +1,27 @@
+package org.lockspring.versions;
+
+import java.util.regex.Pattern;
+
+import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
+import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
+
+/**
+ * Spring Boot 3 configures every library of the tests that it finds. This leaves out
+ * those whose module of Spring Boot 4 is no dependency.
+ */
+class UnusedAutoConfigurations implements AutoConfigurationImportFilter {
+
+	private static final Pattern UNUSED = Pattern
+		.compile("org[.]springframework[.]boot[.](actuate[.]|test[.])?autoconfigure[.]"
+				+ "(.*[.])?(amqp|batch|integration|jdbc[.]JdbcRepo|jooq|kafka|mongo|r2dbc|security|validation).*");
+
+	@Override
+	public boolean[] match(String[] names, AutoConfigurationMetadata metadata) {
+		boolean[] used = new boolean[names.length];
+		for (int i = 0; i < names.length; i++) {
+			used[i] = names[i] != null && !UNUSED.matcher(names[i]).matches();
+		}
+		return used;
+	}
+
+}
