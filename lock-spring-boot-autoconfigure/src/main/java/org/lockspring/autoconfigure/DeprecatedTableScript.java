@@ -11,8 +11,7 @@ final class DeprecatedTableScript {
 	static TableScript of(Object deprecated) {
 		// As a parameter's type, it would be loaded when the JVM verifies the caller
 		DatabaseInitializationProperties properties = (DatabaseInitializationProperties) deprecated;
-		TableScript script = new TableScript("");
-		script.setSchema(properties.getSchema());
+		TableScript script = new TableScript(properties.getSchema());
 		script.setPlatform(properties.getPlatform());
 		script.setInitializeSchema(properties.getInitializeSchema());
 		script.setContinueOnError(properties.isContinueOnError());

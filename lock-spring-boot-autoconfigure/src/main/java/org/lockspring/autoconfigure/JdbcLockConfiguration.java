@@ -77,7 +77,7 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 	static class SchemaProperties extends TableScript {
 
 		SchemaProperties() {
-			super("lock");
+			super(location("lock"));
 		}
 
 	}

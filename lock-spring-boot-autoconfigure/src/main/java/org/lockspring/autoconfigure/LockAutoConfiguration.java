@@ -220,7 +220,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 					(marked != null) ? "the address of @LockRedisConnectionFactory" : address.description());
 		}
 
-		/** Without it, Redis is not meant for everything that can use it. */
+		/** An application that has only Spring Data Redis keeps its other backend. */
 		static class OnBootSupport extends AnyNestedCondition {
 
 			OnBootSupport() {

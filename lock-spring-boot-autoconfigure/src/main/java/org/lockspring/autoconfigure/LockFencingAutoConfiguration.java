@@ -162,7 +162,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		static class SchemaProperties extends TableScript {
 
 			SchemaProperties() {
-				super("fence");
+				super(location("fence"));
 			}
 
 		}

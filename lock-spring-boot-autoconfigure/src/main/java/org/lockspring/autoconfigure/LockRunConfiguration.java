@@ -74,7 +74,7 @@ class LockRunConfiguration implements AopInfrastructureBean {
 	static class SchemaProperties extends TableScript {
 
 		SchemaProperties() {
-			super("run");
+			super(location("run"));
 		}
 
 	}

@@ -22,14 +22,14 @@ class TableScript implements AopInfrastructureBean {
 	/** Whether to continue if the script fails. */
 	private boolean continueOnError = true;
 
-	/**
-	 * @param table {@code lock}, {@code fence} or {@code run}
-	 */
-	TableScript(String table) {
-		this.schema = location(table);
+	TableScript(String schema) {
+		this.schema = schema;
 	}
 
-	/** Return the default location of a table's script. */
+	/**
+	 * Return the default location of a script: {@code lock}, {@code fence} or
+	 * {@code run}.
+	 */
 	static String location(String table) {
 		return "optional:classpath:org/lockspring/jdbc/schema-" + table + "-@@platform@@.sql";
 	}

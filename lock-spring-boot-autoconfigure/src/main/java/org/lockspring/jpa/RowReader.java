@@ -138,8 +138,7 @@ final class RowReader implements AutoCloseable {
 		return find(entry.getEntityKey());
 	}
 
-	@SuppressWarnings({ "deprecation", "removal", "NullAway" }) // only Hibernate 6 gets
-																// there
+	@SuppressWarnings({ "deprecation", "removal", "NullAway" }) // for Hibernate 6
 	@Nullable Object find(EntityKey key) {
 		Object id = copyOf(key.getPersister().getIdentifierType(), key.getIdentifier());
 		clear();

@@ -23,6 +23,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Containers and compose services replace the properties. No engine is needed: servers of
@@ -58,6 +59,7 @@ class ServiceConnectionTests {
 
 	@Test
 	void etcdInAComposeWithTls() {
+		assumeTrue(BootVersion.current().isAtLeast(3, 5), "Spring Boot has no labels for TLS before");
 		try (EtcdServer server = EtcdServer.start("--auto-tls")) {
 			String certificate = "file:" + server.data().resolve("fixtures/client/cert.pem");
 			assertThatItLocks(new LocalService("etcd",

@@ -90,7 +90,12 @@ class LinkageTests {
 				.results()
 				.forEach((name) -> alternatives.add(outermost + " " + name.group(1), name.group()));
 		}
-		assertThat(alternatives).hasSizeGreaterThan(10)
+		// Its auto-configuration would disturb other tests, so only 'link' adds that
+		// module
+		if (!ClassUtils.isPresent("org.springframework.boot.r2dbc.ConnectionFactoryBuilder", this.classPath)) {
+			alternatives.keySet().removeIf((user) -> user.contains(" R2dbc"));
+		}
+		assertThat(alternatives).hasSizeGreaterThan(5)
 			.allSatisfy((user, names) -> assertThat(names).as(user)
 				.anyMatch((name) -> ClassUtils.isPresent(name, this.classPath)));
 	}

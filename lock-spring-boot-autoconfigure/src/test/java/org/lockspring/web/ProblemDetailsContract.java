@@ -52,11 +52,11 @@ abstract class ProblemDetailsContract {
 					if (failure.status() != 500) {
 						assertThat(response.contentType()).isEqualTo("application/problem+json");
 						Map<String, Object> problem = JsonParserFactory.getJsonParser().parseMap(response.body());
-						// Spring Framework 6 writes the default type
+						// Only some versions of Spring Framework add these two
 						problem.remove("type", "about:blank");
-						assertThat(problem).containsOnlyKeys("title", "status", "detail", "instance")
-							.containsEntry("title", failure.title())
-							.containsEntry("instance", path);
+						problem.remove("instance", path);
+						assertThat(problem).containsOnlyKeys("title", "status", "detail")
+							.containsEntry("title", failure.title());
 					}
 				}
 			}

@@ -115,7 +115,7 @@ class ReactiveHandlerTests {
 
 	private Interleaving.Sales sales(String path) {
 		return new Interleaving.Sales(this.id, this.steps, this.jdbc, (holder, token) -> CompletableFuture
-			.supplyAsync(() -> sell(path, holder, token).returnResult().getStatus().value(), clients));
+			.supplyAsync(() -> sell(path, holder, token).returnResult(String.class).getStatus().value(), clients));
 	}
 
 	private WebTestClient.ResponseSpec sell(String path, String holder, long token) {
