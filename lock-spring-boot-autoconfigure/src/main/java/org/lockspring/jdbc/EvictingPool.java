@@ -3,8 +3,7 @@ package org.lockspring.jdbc;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
-
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 
 import org.springframework.jdbc.core.PreparedStatementCallback;
 import org.springframework.util.ClassUtils;
@@ -23,14 +22,13 @@ final class EvictingPool {
 	private EvictingPool() {
 	}
 
-	static <T> @Nullable T execute(PreparedStatement statement, PreparedStatementCallback<T> callback)
-			throws SQLException {
+	static <T> T execute(PreparedStatement statement, PreparedStatementCallback<T> callback) throws SQLException {
 		Statement pooled = POSSIBLE ? FencedDataSource.targetOf(statement) : null;
 		if (pooled == null || !pooled.getClass().getName().startsWith("com.zaxxer.hikari.")) {
-			return callback.doInPreparedStatement(statement);
+			return Objects.requireNonNull(callback.doInPreparedStatement(statement));
 		}
 		try {
-			return callback.doInPreparedStatement(pooled.unwrap(PreparedStatement.class));
+			return Objects.requireNonNull(callback.doInPreparedStatement(pooled.unwrap(PreparedStatement.class)));
 		}
 		catch (SQLException ex) {
 			try {

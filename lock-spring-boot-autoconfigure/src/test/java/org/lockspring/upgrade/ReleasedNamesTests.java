@@ -74,7 +74,9 @@ class ReleasedNamesTests {
 	}
 
 	private static Set<String> beanNames(Path library) throws IOException {
-		return new ClassFileImporter().withImportOption((location) -> location.contains("/lockspring/autoconfigure/"))
+		return new ClassFileImporter()
+			.withImportOption((location) -> location.contains("/lockspring/autoconfigure/")
+					|| location.contains("/internal/boot4/"))
 			.importUrl(library.toUri().toURL())
 			.stream()
 			.flatMap((type) -> type.getMethods().stream())

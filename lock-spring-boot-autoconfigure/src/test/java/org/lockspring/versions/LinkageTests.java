@@ -81,9 +81,9 @@ class LinkageTests {
 	void everyNamedClassOfSpringBootExistsUnderOneOfItsNames() throws IOException {
 		Pattern named = Pattern.compile("org[.]springframework[.]boot[.][a-z0-9.]+[.](?:Data(?=Redis))?([A-Z]\\w+)");
 		MultiValueMap<String, String> alternatives = new LinkedMultiValueMap<>();
-		// Those for Spring Boot 3.4 name a class that has to be absent
+		// Those for older versions name a class that has to be absent
 		for (String user : libraryClasses().stream()
-			.filter(NOT_LOADED.or((name) -> name.contains("/Boot34")).negate())
+			.filter(NOT_LOADED.or((name) -> name.matches(".*(/Boot34.*|OnSpringBoot3)")).negate())
 			.toList()) {
 			String outermost = user.split("[$]", 2)[0];
 			named.matcher(Files.readString(CLASSES.resolve(user + ".class"), StandardCharsets.ISO_8859_1))

@@ -156,7 +156,11 @@ class TokenSendingTests {
 	}
 
 	private void start(String clients, Class<?>... beans) {
-		this.context = ClientApplication.with(clients).sources(beans).run("--lock.fencing.http.hosts=localhost");
+		this.context = ClientApplication.with(clients)
+			.sources(beans)
+			// For SSL, Reactor Netty 1.3.0 needs a native library
+			.properties("spring.http.clients.imperative.factory=jdk", "spring.http.clients.reactive.connector=jdk")
+			.run("--lock.fencing.http.hosts=localhost");
 	}
 
 	private List<String> mistakes() {

@@ -1,0 +1,49 @@
+package org.lockspring.versions;
+
+import org.junit.jupiter.api.Test;
+import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
+import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
+import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
+
+import org.springframework.aot.generate.ClassNameGenerator;
+import org.springframework.aot.generate.DefaultGenerationContext;
+import org.springframework.aot.generate.GeneratedFiles.Kind;
+import org.springframework.aot.generate.InMemoryGeneratedFiles;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.aot.ApplicationContextAotGenerator;
+import org.springframework.javapoet.ClassName;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** That processing inspects every member of every bean, also those that nobody calls. */
+class AheadOfTimeTests {
+
+	@Test
+	void everyBeanCanBeProcessed() {
+		InMemoryGeneratedFiles files = new InMemoryGeneratedFiles();
+		DefaultGenerationContext generation = new DefaultGenerationContext(
+				new ClassNameGenerator(ClassName.get(Application.class)), files);
+		try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
+			context.register(Application.class);
+			new ApplicationContextAotGenerator().processAheadOfTime(context, generation);
+		}
+		generation.writeGeneratedContent();
+		assertThat(files.getGeneratedFiles(Kind.SOURCE).keySet())
+			.anyMatch((file) -> file.contains("JdbcLockConfiguration"))
+			.anyMatch((file) -> file.contains("HealthConfiguration"));
+	}
+
+	@ImportAutoConfiguration({ DataSourceAutoConfiguration.class, LockAutoConfiguration.class,
+			LockActuatorAutoConfiguration.class, LockAdapterAutoConfiguration.class,
+			LockAnnotationAutoConfiguration.class, LockFencingAutoConfiguration.class,
+			LockHttpAutoConfiguration.class })
+	static class Application {
+
+	}
+
+}
