@@ -19,12 +19,11 @@ class TableScript implements AopInfrastructureBean {
 	/** Whether to create the table. Defaults to 'lock.tables.initialize'. */
 	private @Nullable DatabaseInitializationMode initializeSchema;
 
-	/** Whether to continue if the script fails. Defaults to true. */
-	private boolean continueOnError;
+	/** Whether to continue if the script fails. */
+	private boolean continueOnError = true;
 
 	TableScript(String schema) {
 		this.schema = schema;
-		this.continueOnError = true;
 	}
 
 	/**

@@ -2,6 +2,7 @@ package org.lockspring.upgrade;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,10 +21,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
-import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.context.annotation.Bean;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.jdbc.init.DatabaseInitializationProperties;
+import org.springframework.context.annotation.Bean;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -41,7 +44,18 @@ class ReleasedNamesTests {
 	@EnumSource
 	void propertiesKeepTheirNamesAndDefaults(Release release) throws IOException {
 		assertThat(defaults(release.jar())).containsEntry("lock.ttl", "30s");
-		assertThat(defaults(Release.CURRENT)).containsAllEntriesOf(defaults(release.jar()));
+		Map<String, String> released = new HashMap<>(defaults(release.jar()));
+		// Their metadata lacks the default that they inherit from Spring Boot
+		String inherited = String.valueOf(new DatabaseInitializationProperties() {
+
+			@Override
+			public String getDefaultSchemaLocation() {
+				return "";
+			}
+
+		}.isContinueOnError());
+		released.replaceAll((name, value) -> name.endsWith(".continue-on-error") ? inherited : value);
+		assertThat(defaults(Release.CURRENT)).containsAllEntriesOf(released);
 	}
 
 	private static Map<String, String> defaults(Path library) throws IOException {
