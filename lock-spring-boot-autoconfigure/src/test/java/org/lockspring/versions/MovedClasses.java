@@ -105,7 +105,7 @@ final class MovedClasses {
 	private static SimpleRemapper renaming(Map<String, String> names) {
 		return new SimpleRemapper(names) {
 
-			/** In Spring Integration 6, the registry has no type parameter. */
+			// In Spring Integration 6, the registry has no type parameter
 			@Override
 			public String mapSignature(String signature, boolean ofType) {
 				return (signature != null)
