@@ -42,7 +42,8 @@ record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
 		if (blocking && !Blocking.sendsTokens(this.beans)) {
 			report("RestClient and RestTemplate send no tokens, because of the application's "
 					+ "ClientHttpRequestFactoryBuilder",
-					"Declare that bean with the type ClientHttpRequestFactoryBuilder<?>");
+					"Declare that bean with the type ClientHttpRequestFactoryBuilder<?>, and return one of "
+							+ "Spring Boot's builders, such as ClientHttpRequestFactoryBuilder.jdk()");
 		}
 		if (reactive && !Reactive.sendsTokens(this.beans)) {
 			report("WebClient sends no tokens, because its ClientHttpConnector may follow redirects to other hosts",

@@ -13,6 +13,8 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -32,6 +34,7 @@ import org.springframework.boot.webclient.autoconfigure.WebClientSsl;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.http.client.reactive.ClientHttpConnector;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.web.client.RestClient;
@@ -86,6 +89,16 @@ class TokenSendingTests {
 	void builderThatMayBeInjectedByItsClassIsReported() {
 		start(ClientApplication.ALL_CLIENTS, OwnJdkBuilder.class);
 		assertThat(this.context.getBean(JdkClientHttpRequestFactoryBuilder.class)).isNotNull();
+		assertThat(mistakes()).singleElement().asString().contains("RestClient and RestTemplate send no tokens");
+	}
+
+	/** One fails if it has to turn redirects off, and the other would follow them. */
+	@ParameterizedTest
+	@ValueSource(classes = { OwnReflectiveBuilder.class, OwnImplementation.class })
+	void unknownBuilderKeepsWorkingAndIsReported(Class<?> builder) {
+		start(ClientApplication.ALL_CLIENTS, builder);
+		assertThat(sendsToken(() -> restClient((settings) -> {
+		}))).isFalse();
 		assertThat(mistakes()).singleElement().asString().contains("RestClient and RestTemplate send no tokens");
 	}
 
@@ -217,6 +230,26 @@ class TokenSendingTests {
 		@Bean
 		JdkClientHttpRequestFactoryBuilder builder() {
 			return ClientHttpRequestFactoryBuilder.jdk();
+		}
+
+	}
+
+	static class OwnReflectiveBuilder {
+
+		@Bean
+		ClientHttpRequestFactoryBuilder<?> builder() {
+			return ClientHttpRequestFactoryBuilder.of(SimpleClientHttpRequestFactory::new);
+		}
+
+	}
+
+	static class OwnImplementation {
+
+		@Bean
+		ClientHttpRequestFactoryBuilder<?> builder() {
+			// The type of the settings differs between the versions of Spring Boot
+			return ProxyFactory.getProxy(ClientHttpRequestFactoryBuilder.class,
+					(MethodInterceptor) (call) -> new SimpleClientHttpRequestFactory());
 		}
 
 	}
