@@ -107,10 +107,9 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * store has at least 10,000 locks, and that the others are missing
 	 */
 	@ReadOperation
-	@SuppressWarnings("deprecation") // Spring Boot 3 knows no other mark of an optional
-										// parameter
-	public Map<String, Object> locks(SecurityContext user, @org.springframework.lang.Nullable Integer page,
-			@org.springframework.lang.Nullable Integer limit) {
+	@SuppressWarnings("deprecation") // Spring Boot 3 ignores JSpecify
+	public Map<String, Object> locks(SecurityContext user, @org.springframework.lang.Nullable @Nullable Integer page,
+			@org.springframework.lang.Nullable @Nullable Integer limit) {
 		int size = size(limit);
 		long first = (page != null) ? (long) Math.max(0, page) * size : 0;
 		// One more run tells whether the list is complete
@@ -140,8 +139,9 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * @return {@code null} if nobody holds the lock or waits for it, and there is no run
 	 */
 	@ReadOperation
-	@SuppressWarnings("deprecation") // as above
-	public @Nullable Map<String, ?> find(SecurityContext user, @org.springframework.lang.Nullable Integer limit,
+	@SuppressWarnings("deprecation") // Spring Boot 3 ignores JSpecify
+	public @Nullable Map<String, ?> find(SecurityContext user,
+			@org.springframework.lang.Nullable @Nullable Integer limit,
 			@Selector(match = Match.ALL_REMAINING) String... path) {
 		String key = String.join("/", path);
 		if (key.equals(ASSUMPTIONS)) {

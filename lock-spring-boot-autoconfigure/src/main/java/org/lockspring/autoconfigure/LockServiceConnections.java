@@ -24,7 +24,7 @@ final class LockServiceConnections {
 
 	private static final int ZOOKEEPER_PORT = 2181;
 
-	/** Before, a service connection has no way to declare SSL. */
+	/** A service connection of Spring Boot 3.4 cannot declare SSL. */
 	private static final boolean SSL = BootVersion.current().isAtLeast(3, 5);
 
 	private LockServiceConnections() {

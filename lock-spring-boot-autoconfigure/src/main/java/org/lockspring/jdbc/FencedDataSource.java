@@ -71,7 +71,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 				new Identical(handler));
 	}
 
-	/** Return the statement behind one of this class, and any other unchanged. */
+	/** Unwrap a statement that this class has wrapped; return any other unchanged. */
 	static Statement targetOf(Statement statement) {
 		return (Proxy.isProxyClass(statement.getClass())
 				&& Proxy.getInvocationHandler(statement) instanceof Identical ours

@@ -75,7 +75,7 @@ final class OpenTransaction {
 		return among(TransactionState.completed(), dataSource);
 	}
 
-	/** Return the one of some transactions that has the bound connection. */
+	/** Find the transaction that owns the data source's bound connection. */
 	private static Optional<JdbcTransactionObjectSupport> among(List<TransactionStatus> transactions,
 			DataSource dataSource) {
 		Object holder = TransactionSynchronizationManager.getResource(dataSource);

@@ -138,7 +138,6 @@ final class RowReader implements AutoCloseable {
 		return find(entry.getEntityKey());
 	}
 
-	@SuppressWarnings({ "deprecation", "removal", "NullAway" }) // for Hibernate 6
 	@Nullable Object find(EntityKey key) {
 		Object id = copyOf(key.getPersister().getIdentifierType(), key.getIdentifier());
 		clear();
@@ -146,18 +145,24 @@ final class RowReader implements AutoCloseable {
 			return Hibernate.unproxy(this.reader.get(key.getEntityName(), id));
 		}
 		catch (UnsupportedOperationException ex) {
-			// A custom loader of Hibernate 6 sets a flush mode, which this session
-			// refuses
-			Query<?> loader = this.reader.createNamedQuery(
-					CustomLoad.queryName(key.getPersister()).orElseThrow(() -> ex),
-					key.getPersister().getMappedClass());
-			loader.setHibernateFlushMode(null);
-			Parameter<?> parameter = loader.getParameters().iterator().next();
-			clear();
-			return Hibernate.unproxy(((parameter.getName() != null) ? loader.setParameter(parameter.getName(), id)
-					: loader.setParameter(parameter.getPosition(), id))
-				.uniqueResult());
+			String query = CustomLoad.queryName(key.getPersister()).orElseThrow(() -> ex);
+			return Hibernate.unproxy(load(query, key.getPersister().getMappedClass(), id));
 		}
+	}
+
+	/**
+	 * Run a custom loader without its flush mode, which a stateless session of Hibernate
+	 * 6 refuses.
+	 */
+	@SuppressWarnings({ "deprecation", "removal", "NullAway" }) // null means no mode
+	private @Nullable Object load(String query, Class<?> type, @Nullable Object id) {
+		Query<?> loader = this.reader.createNamedQuery(query, type);
+		loader.setHibernateFlushMode(null);
+		Parameter<?> parameter = loader.getParameters().iterator().next();
+		clear();
+		return ((parameter.getName() != null) ? loader.setParameter(parameter.getName(), id)
+				: loader.setParameter(parameter.getPosition(), id))
+			.uniqueResult();
 	}
 
 	/** Read an attribute that bytecode enhancement loads lazily. */

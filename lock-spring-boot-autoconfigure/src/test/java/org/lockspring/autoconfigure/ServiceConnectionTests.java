@@ -59,7 +59,7 @@ class ServiceConnectionTests {
 
 	@Test
 	void etcdInAComposeWithTls() {
-		assumeTrue(BootVersion.current().isAtLeast(3, 5), "Spring Boot has no labels for TLS before");
+		assumeTrue(BootVersion.current().isAtLeast(3, 5), "Spring Boot 3.4 has no labels for TLS");
 		try (EtcdServer server = EtcdServer.start("--auto-tls")) {
 			String certificate = "file:" + server.data().resolve("fixtures/client/cert.pem");
 			assertThatItLocks(new LocalService("etcd",

@@ -1,6 +1,7 @@
 package org.lockspring.testing;
 
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
@@ -15,6 +16,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class SlowTestSample implements ExecutionCondition {
 
 	static final int PARTS = 4;
+
+	/** The checks of the released API, and the tests that CI verifies to have run. */
+	private static final Pattern ALWAYS = Pattern.compile(".*[.](Released\\w+|\\w+Container)Tests");
 
 	@Override
 	public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
@@ -35,8 +39,7 @@ public final class SlowTestSample implements ExecutionCondition {
 			return single ? context.getUniqueId() : "";
 		}
 		String name = context.getTestClass().map(Class::getName).orElse("");
-		// CI verifies that the container tests have run
-		return (context.getTags().contains("slow") && !name.endsWith("ContainerTests")) ? name : "";
+		return (context.getTags().contains("slow") && !ALWAYS.matcher(name).matches()) ? name : "";
 	}
 
 }

@@ -36,7 +36,6 @@ import static org.awaitility.Awaitility.await;
  * released jars provide the expected values, so there is no list to edit.
  */
 @Tag("slow")
-@Tag("matrix")
 @Tag("releases")
 class ReleasedNamesTests {
 

@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockFailures;
 import org.lockspring.LockFailures.Failure;
+
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.json.JsonParserFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -52,9 +54,14 @@ abstract class ProblemDetailsContract {
 					if (failure.status() != 500) {
 						assertThat(response.contentType()).isEqualTo("application/problem+json");
 						Map<String, Object> problem = JsonParserFactory.getJsonParser().parseMap(response.body());
-						// Only some versions of Spring Framework add these two
-						problem.remove("type", "about:blank");
-						problem.remove("instance", path);
+						String version = SpringBootVersion.getVersion();
+						if (version.startsWith("3.")) {
+							assertThat(problem.remove("type")).isEqualTo("about:blank");
+						}
+						// From Spring Boot 4.2, Spring MVC leaves it out
+						if (version.matches("(3|4[.][01])[.].*") || problem.containsKey("instance")) {
+							assertThat(problem.remove("instance")).isEqualTo(path);
+						}
 						assertThat(problem).containsOnlyKeys("title", "status", "detail")
 							.containsEntry("title", failure.title());
 					}

@@ -26,7 +26,7 @@ public record LockHealth(LockTemplate template, StoreProbe stores, LockAssumptio
 	/** The status if locks work, but an assumption behind them does not hold. */
 	public static final String DEGRADED = "DEGRADED";
 
-	/** What is logged if the check itself fails. */
+	/** The message in the log if the check itself fails. */
 	public static final String UNKNOWN = "The health of the locks is not known";
 
 	/** A health request has no parameter for the length of its lists. */

@@ -3,7 +3,7 @@ package org.lockspring.internal.boot;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
- * Where the application's Redis is, for messages.
+ * The address of the application's Redis, for messages.
  *
  * @param description never contains credentials
  */

@@ -1,5 +1,5 @@
 /**
- * What the code for Spring Boot 3 and for Spring Boot 4 has in common. No API.
+ * Types that the code for Spring Boot 3 and for Spring Boot 4 shares. No API.
  */
 @NullMarked
 package org.lockspring.internal.boot;
