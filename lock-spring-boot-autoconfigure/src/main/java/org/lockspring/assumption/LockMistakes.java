@@ -9,6 +9,7 @@ import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.assumption.LockAssumptions.Result;
 import org.lockspring.backend.Assumption.Finding;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 
@@ -58,7 +59,7 @@ public final class LockMistakes implements AopInfrastructureBean {
 	 */
 	public void report(String subject, String problem, String remedy) {
 		String statement = subject + ": " + problem;
-		if (remember(statement, remedy) && this.reaction == OnMistake.WARN) {
+		if (remember(statement, remedy, Finding.VIOLATED) && this.reaction == OnMistake.WARN) {
 			logger.warn(statement + ". " + remedy + ". (With lock.on-mistake=fail, this is an error.)");
 		}
 		if (this.reaction == OnMistake.FAIL) {
@@ -66,14 +67,27 @@ public final class LockMistakes implements AopInfrastructureBean {
 		}
 	}
 
-	private synchronized boolean remember(String statement, String remedy) {
+	/**
+	 * Report what may be a mistake. It is logged once and listed, but fails nothing.
+	 * @param subject as for {@link #report}
+	 * @param problem as for {@link #report}
+	 * @param remedy as for {@link #report}
+	 */
+	public void suspect(String subject, String problem, String remedy) {
+		String statement = subject + ": " + problem;
+		if (remember(statement, remedy, Finding.UNCHECKED)) {
+			logger.warn(statement + ". " + remedy);
+		}
+	}
+
+	private synchronized boolean remember(String statement, String remedy, Finding finding) {
 		return this.found.size() < MAX_REMEMBERED && this.found.putIfAbsent(statement,
-				new Result("mistake", statement, Finding.VIOLATED, "", Map.of(), remedy)) == null;
+				new Result("mistake", statement, finding, "", Map.of(), remedy)) == null;
 	}
 
 	/**
 	 * Return the mistakes, in the form of broken assumptions whose source is
-	 * {@code mistake}.
+	 * {@code mistake}. The finding of a {@linkplain #suspect suspected} one is unchecked.
 	 * @return the first 1000 mistakes, in the order in which they were found
 	 */
 	public synchronized List<Result> list() {

@@ -2,9 +2,7 @@ package org.lockspring.autoconfigure;
 
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -73,20 +71,19 @@ import org.springframework.util.function.SingletonSupplier;
 public final class LockFencingAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
+	FencingGuards distributedLockFencingGuards(BeanFactory beanFactory) {
+		return new FencingGuards(beanFactory);
+	}
+
+	@Bean
 	@Order(0) // before participants that read data, which is fresh only after the claim
 	@ConditionalOnMissingBean
-	TransactionFence distributedLockTransactionFence(ObjectProvider<FencingGuard> guards,
-			ObjectProvider<LeaseParticipant> participants, ObjectProvider<PrimaryGuard> primary,
-			LockProperties properties) {
-		// Looked up late: a guard may need a transaction manager, which needs the fence
+	TransactionFence distributedLockTransactionFence(FencingGuards guards,
+			ObjectProvider<LeaseParticipant> participants, LockProperties properties) {
+		// Looked up late: a participant may need a transaction manager, which needs the
+		// fence
 		SingletonSupplier<List<LeaseParticipant>> all = SingletonSupplier.of(() -> participants.stream().toList());
-		SingletonSupplier<Optional<PrimaryGuard>> added = SingletonSupplier.of(() -> primary.stream().findFirst());
-		SingletonSupplier<List<FencingGuard>> found = SingletonSupplier
-			.of(() -> Stream.concat(primary.stream().flatMap(PrimaryGuard::unlessDeclared), guards.orderedStream())
-				.toList());
-		return new TransactionFence(
-				() -> added.obtain().map((guard) -> guard.applicable(found.obtain())).orElseGet(found::obtain),
-				properties.fencing().claimOnAcquire(),
+		return new TransactionFence(guards::current, properties.fencing().claimOnAcquire(),
 				// A lost counter can only be repaired before the method runs
 				() -> properties.fencing().heal() || all.obtain().stream().anyMatch(LeaseParticipant::keepsData));
 	}
@@ -129,7 +126,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@DependsOnDatabaseInitialization
 		JdbcFencingGuard distributedLockJdbcFencingGuard(LockProperties properties, BeanFactory beanFactory,
 				LockBackends backends) {
-			return PrimaryGuard.create(properties, beanFactory, backends);
+			return FencingGuards.ofPrimaryDatabase(properties, beanFactory, backends);
 		}
 
 		@Bean
@@ -216,10 +213,10 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	static class SeveralDatabases implements AopInfrastructureBean {
 
 		@Bean
-		PrimaryGuard distributedLockPrimaryGuard(LockProperties properties, BeanFactory beanFactory,
-				LockBackends backends, ObjectProvider<JdbcFencingGuard> declared) {
-			return new PrimaryGuard(PrimaryGuard.create(properties, beanFactory, backends), declared,
-					backends.transactions() != null, new ReadOnlyExemption());
+		FencingGuards.Implicit distributedLockPrimaryGuard(LockProperties properties, BeanFactory beanFactory,
+				LockBackends backends) {
+			return new FencingGuards.Implicit(FencingGuards.ofPrimaryDatabase(properties, beanFactory, backends),
+					backends.transactions() != null);
 		}
 
 		@Bean

@@ -7,10 +7,8 @@ import javax.sql.DataSource;
 
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
-import org.lockspring.internal.MistakeListener;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -56,17 +54,8 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	EngineMistakes distributedLockEngineMistakes(LockMistakes mistakes) {
-		return new EngineMistakes(mistakes);
-	}
-
-	record EngineMistakes(LockMistakes mistakes) implements LeaseParticipant, MistakeListener, AopInfrastructureBean {
-
-		@Override
-		public void report(String subject, String problem, String remedy) {
-			this.mistakes.report(subject, problem, remedy);
-		}
-
+	EngineMistakes distributedLockEngineMistakes(LockMistakes mistakes, Intentions intentions) {
+		return new EngineMistakes(mistakes, intentions);
 	}
 
 	@Configuration(proxyBeanMethods = false)

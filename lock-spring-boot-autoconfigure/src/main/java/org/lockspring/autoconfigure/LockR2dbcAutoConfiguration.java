@@ -12,11 +12,16 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.Gap;
+import org.lockspring.internal.GapListener;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.r2dbc.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
+import reactor.core.scheduler.Schedulers;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -34,8 +39,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -79,7 +84,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 				.distinct()
 				.toList();
 			if (!methods.isEmpty()) {
-				warnIfNotFenced(beanFactory, methods);
+				reportUnfenced(beanFactory, methods);
 				beanFactory.getBeanProvider(R2dbcFencingGuard.class)
 					.stream()
 					.filter(R2dbcFencingGuard::supportsProbe)
@@ -113,14 +118,21 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	record GuardProperties(@DefaultValue("true") boolean enabled) implements AopInfrastructureBean {
 	}
 
-	private static void warnIfNotFenced(ListableBeanFactory beanFactory, List<String> methods) {
+	private static void reportUnfenced(ListableBeanFactory beanFactory, List<String> methods) {
+		// Otherwise, the methods may use another manager, or another guard
+		boolean alone = beanFactory.getBeanNamesForType(TransactionManager.class).length == 1
+				&& beanFactory.getBeanProvider(FencingGuard.class)
+					.stream()
+					.allMatch(R2dbcFencingGuard.class::isInstance);
 		beanFactory.getBeansOfType(ReactiveTransactionManager.class).forEach((name, manager) -> {
 			if (!(manager instanceof FencedR2dbcTransactionManager)) {
-				logger
-					.warn(("%s use locks with mode = CORRECTNESS, and the transactions of bean '%s' are not fenced: a "
-							+ "holder that has stalled can still write there. If it is for R2DBC, let it extend "
-							+ "FencedR2dbcTransactionManager")
-						.formatted(methods, name));
+				GapListener.of(beanFactory)
+					.report(new Gap(List.of(name), alone && manager instanceof R2dbcTransactionManager,
+							methods.toString(),
+							("these methods use locks with mode = CORRECTNESS, and the transactions of bean '%s' are "
+									+ "not fenced: a holder that has stalled can still write there")
+								.formatted(name),
+							"If it is for R2DBC, let it extend FencedR2dbcTransactionManager"));
 			}
 		});
 	}

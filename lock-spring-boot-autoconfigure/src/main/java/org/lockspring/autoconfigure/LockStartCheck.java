@@ -3,15 +3,17 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 import java.util.stream.Stream;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.Gap;
+import org.lockspring.internal.GapListener;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -24,19 +26,15 @@ import org.springframework.context.event.EventListener;
  */
 record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBackends> backends,
 		ObjectProvider<FencingGuard> guards, ObjectProvider<LockStartCheck.Requirement> requirements,
-		ObjectProvider<LockAssumptions> assumptions) implements SmartInitializingSingleton, AopInfrastructureBean {
-
-	private static final Log logger = LogFactory.getLog(LockStartCheck.class);
+		ObjectProvider<LockAssumptions> assumptions,
+		BeanFactory beanFactory) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	@Override
 	public void afterSingletonsInstantiated() {
 		forEachUsedMode((mode, backend, methods) -> {
 			this.definitions.requests(mode).forEach(backend::validate);
 			if (mode == LockMode.CORRECTNESS && this.guards.stream().findAny().isEmpty()) {
-				logger.warn(("%s use locks with mode = CORRECTNESS, but nothing checks their fencing tokens: a holder "
-						+ "that has stalled can still write. Declare a FencingGuard bean, or add a DataSource, whose "
-						+ "transactions are then fenced")
-					.formatted(methods));
+				reportUnguarded(methods);
 			}
 			this.requirements.forEach((requirement) -> requirement.check(mode, backend, methods));
 		});
@@ -46,6 +44,18 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 				.forEach(available::use);
 			available.require();
 		});
+	}
+
+	/** A guess, because the methods may fence by hand. */
+	private void reportUnguarded(List<String> methods) {
+		GapListener gaps = GapListener.of(this.beanFactory);
+		List<String> unintended = methods.stream().filter((method) -> !gaps.isIntended(Gap.namesOf(method))).toList();
+		if (!unintended.isEmpty()) {
+			gaps.report(new Gap(Gap.namesOf(unintended.get(0)), false, unintended.toString(),
+					"these methods use locks with mode = CORRECTNESS, but nothing checks their fencing tokens: a holder "
+							+ "that has stalled can still write",
+					"Declare a FencingGuard bean, or add a DataSource, whose transactions are then fenced"));
+		}
 	}
 
 	/**

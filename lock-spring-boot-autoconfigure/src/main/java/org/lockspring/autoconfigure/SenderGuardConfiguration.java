@@ -1,13 +1,14 @@
 package org.lockspring.autoconfigure;
 
+import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
-import org.lockspring.sql.LockTables;
 import org.lockspring.transaction.TransactionFence;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -38,11 +39,10 @@ class SenderGuardConfiguration implements AopInfrastructureBean {
 	@Bean
 	@Fallback // an application may inject its Redis guard as the only FencingGuard
 	@DependsOnDatabaseInitialization
-	SenderOnlyGuard distributedLockSenderOnlyGuard(LockProperties properties, LockTables tables,
-			BeanFactory beanFactory) {
-		LockProperties.Fencing fencing = properties.fencing();
-		return new SenderOnlyGuard(new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory), tables, "none",
-				fencing.claimTimeout(), fencing.jdbc().retention()));
+	SenderOnlyGuard distributedLockSenderOnlyGuard(LockProperties properties, BeanFactory beanFactory,
+			LockBackends backends, ObjectProvider<FencingGuards> guards) {
+		return new SenderOnlyGuard(FencingGuards.ofPrimaryDatabase(properties, beanFactory, backends),
+				guards.getIfAvailable(() -> new FencingGuards(beanFactory)));
 	}
 
 	@Bean

@@ -1,13 +1,11 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.JdbcFencingGuard;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 
@@ -16,21 +14,8 @@ import org.springframework.beans.factory.ObjectProvider;
  * can overtake their holders, so only the tokens of senders are claimed, and the table is
  * optional.
  */
-final class SenderOnlyGuard implements FencingGuard, AutoCloseable, AopInfrastructureBean {
-
-	private static final Log logger = LogFactory.getLog(SenderOnlyGuard.class);
-
-	private final JdbcFencingGuard database;
-
-	private final AtomicBoolean reported = new AtomicBoolean();
-
-	private final ReadOnlyExemption readOnly = new ReadOnlyExemption();
-
-	private volatile boolean hasTable;
-
-	SenderOnlyGuard(JdbcFencingGuard database) {
-		this.database = database;
-	}
+record SenderOnlyGuard(JdbcFencingGuard database,
+		FencingGuards guards) implements FencingGuard, AutoCloseable, AopInfrastructureBean {
 
 	/** Return whether the application has this guard, and no other. */
 	static boolean isAlone(ObjectProvider<FencingGuard> guards) {
@@ -44,17 +29,7 @@ final class SenderOnlyGuard implements FencingGuard, AutoCloseable, AopInfrastru
 
 	@Override
 	public FencingGuard forSenders() {
-		if (this.hasTable || this.database.hasTable()) {
-			this.hasTable = true;
-			return this.readOnly.appliesTo(this.database) ? this : this.database.forSenders();
-		}
-		// Earlier releases need no table here. After an upgrade, a refusal would reject
-		// every message
-		if (!this.reported.getAndSet(true)) {
-			logger.warn("The fencing tokens of senders are not checked in the database, because "
-					+ this.database.describeMissingTable("a sender that has lost its lock can still write"));
-		}
-		return this;
+		return this.guards.checksSenders(this.database) ? this.database.forSenders() : this;
 	}
 
 	void requireTable() {

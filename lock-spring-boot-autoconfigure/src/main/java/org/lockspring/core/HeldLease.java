@@ -23,13 +23,14 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.UsedLease;
+import org.lockspring.internal.WatchedLease;
 
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; this class tells the application. Calls that enter the lock again share
  * the lease. The last one to leave releases the lock.
  */
-final class HeldLease implements ManagedLease, OccupiedLease, UsedLease, LockLines.Holding {
+final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, UsedLease, LockLines.Holding {
 
 	private static final Log logger = LogFactory.getLog(HeldLease.class);
 
@@ -68,6 +69,8 @@ final class HeldLease implements ManagedLease, OccupiedLease, UsedLease, LockLin
 	private final AtomicLong uses = new AtomicLong();
 
 	private final AtomicLong tokenUses = new AtomicLong();
+
+	private volatile boolean tokenRead;
 
 	/** Whether a resource has refused the fencing token. */
 	private volatile boolean stale;
@@ -146,13 +149,29 @@ final class HeldLease implements ManagedLease, OccupiedLease, UsedLease, LockLin
 
 	@Override
 	public @Nullable FencingToken fencingToken() {
-		this.tokenUses.incrementAndGet();
+		this.tokenRead = true;
+		useToken();
 		return comparedToken();
 	}
 
 	@Override
 	public @Nullable FencingToken comparedToken() {
 		return this.entry.fencingToken();
+	}
+
+	@Override
+	public String origin() {
+		return UnusedTokens.origin(this.request);
+	}
+
+	@Override
+	public void useToken() {
+		this.tokenUses.incrementAndGet();
+	}
+
+	@Override
+	public boolean isTokenRead() {
+		return this.tokenRead;
 	}
 
 	@Override

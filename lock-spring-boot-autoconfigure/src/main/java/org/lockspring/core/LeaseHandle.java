@@ -9,12 +9,14 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.WatchedLease;
 
 /**
  * The lease that {@link LockTemplate#acquire} returns. Several handles can share one
  * {@link HeldLease}, and each of them leaves it once.
  */
-record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Scope binding) implements ManagedLease {
+record LeaseHandle(HeldLease lease, LockedSection section,
+		CurrentLock.Scope binding) implements ManagedLease, WatchedLease {
 
 	LeaseHandle(HeldLease lease, CurrentLock.Scope binding) {
 		this(lease, new LockedSection(lease), binding);
@@ -48,6 +50,21 @@ record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Scope bin
 	@Override
 	public @Nullable FencingToken comparedToken() {
 		return this.lease.comparedToken();
+	}
+
+	@Override
+	public String origin() {
+		return this.lease.origin();
+	}
+
+	@Override
+	public void useToken() {
+		this.lease.useToken();
+	}
+
+	@Override
+	public boolean isTokenRead() {
+		return this.lease.isTokenRead();
 	}
 
 	@Override

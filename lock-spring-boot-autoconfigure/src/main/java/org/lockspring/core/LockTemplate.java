@@ -90,7 +90,8 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		LockLine.Rules rules = new LockLine.Rules(settings.handOver(), this.owners, scheduler::random);
 		LockLines lines = new LockLines(backends, new StoredNames(settings.namespace()),
 				(name) -> new LockLine(name, rules), scheduler, renewals);
-		this.engine = new LockEngine(lines, scheduler, settings, List.copyOf(participants), losses, new UnusedTokens());
+		List<LeaseParticipant> all = List.copyOf(participants);
+		this.engine = new LockEngine(lines, scheduler, settings, all, losses, new UnusedTokens(() -> all));
 		this.sections = new Sections(this.engine);
 		this.held = new HeldLocks(backends, settings);
 		this.local = this.engine.participants(LocalTransactions.class).findFirst().orElse(null);

@@ -10,11 +10,12 @@ import org.lockspring.FencingTokenHeader;
 import org.lockspring.SenderLockException;
 import org.lockspring.fencing.FencingToken;
 import org.reactivestreams.Publisher;
-import org.springframework.aop.framework.AopInfrastructureBean;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
  * Runs reactive chains under the locks that the client of a request holds, as
@@ -85,7 +86,8 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 * @see ReactiveLeaseAccessor
 	 */
 	public boolean reachBlockingCode() {
-		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(), new UnusedTokens());
+		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(),
+				new UnusedTokens(List::of));
 		return Boolean.TRUE.equals(Mono.fromSupplier(() -> CurrentLock.leases().contains(probe))
 			.contextWrite((context) -> ReactiveLeases.of(context).in(context, List.of(probe)))
 			.block());

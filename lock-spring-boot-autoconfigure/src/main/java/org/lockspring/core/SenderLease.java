@@ -14,13 +14,14 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.WatchedLease;
 
 /**
  * The lease of another process, which has sent its fencing token. Only a guard can tell
  * whether the sender still holds the lock, so the lease is valid until a guard refuses
  * the token.
  */
-final class SenderLease implements ManagedLease {
+final class SenderLease implements ManagedLease, WatchedLease {
 
 	private final LockRequest request;
 
@@ -37,6 +38,8 @@ final class SenderLease implements ManagedLease {
 	private final UnusedTokens unusedTokens;
 
 	private final AtomicLong tokenUses = new AtomicLong();
+
+	private volatile boolean tokenRead;
 
 	SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants,
 			UnusedTokens unusedTokens) {
@@ -89,8 +92,24 @@ final class SenderLease implements ManagedLease {
 
 	@Override
 	public FencingToken fencingToken() {
-		this.tokenUses.incrementAndGet();
+		this.tokenRead = true;
+		useToken();
 		return this.token;
+	}
+
+	@Override
+	public String origin() {
+		return UnusedTokens.origin(this.request);
+	}
+
+	@Override
+	public void useToken() {
+		this.tokenUses.incrementAndGet();
+	}
+
+	@Override
+	public boolean isTokenRead() {
+		return this.tokenRead;
 	}
 
 	@Override

@@ -14,6 +14,7 @@ import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.util.Assert;
 
@@ -33,7 +34,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	private final StoredNames names;
 
-	private final UnusedTokens unusedTokens = new UnusedTokens();
+	private final UnusedTokens unusedTokens;
 
 	private final Supplier<? extends List<? extends LeaseParticipant>> participants;
 
@@ -52,6 +53,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 			@Nullable Supplier<@Nullable String> currentHeader) {
 		this.names = new StoredNames(settings.namespace());
 		this.participants = participants;
+		this.unusedTokens = new UnusedTokens(participants);
 		this.currentHeader = currentHeader;
 	}
 

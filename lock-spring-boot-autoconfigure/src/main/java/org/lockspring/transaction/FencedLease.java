@@ -44,6 +44,9 @@ final class FencedLease implements TransactionSynchronization {
 
 	private @Nullable RuntimeException refusal;
 
+	private Runnable lastCheck = () -> {
+	};
+
 	private boolean completed;
 
 	private final long commitsBefore;
@@ -80,6 +83,11 @@ final class FencedLease implements TransactionSynchronization {
 	void claim(Claim claim, boolean hasRead) {
 		this.claims.add(claim);
 		claim.make(this.transaction != null, hasRead);
+	}
+
+	/** Add a check whose exception rolls the transaction back. */
+	void checkAtCommit(Runnable check) {
+		this.lastCheck = check;
 	}
 
 	boolean hasClaims() {
@@ -133,6 +141,7 @@ final class FencedLease implements TransactionSynchronization {
 			throw new LockLostException("Lock %s was lost or closed before the transaction committed; it is rolled back"
 				.formatted(LockRequest.describe(this.lease.key())));
 		}
+		this.lastCheck.run();
 		try {
 			this.claims.forEach(Claim::repeat);
 		}

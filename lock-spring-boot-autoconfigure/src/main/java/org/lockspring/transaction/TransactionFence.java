@@ -32,11 +32,15 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.GapListener;
 import org.lockspring.internal.SoleTransaction;
 import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.WatchedLease;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -61,12 +65,13 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * claim.</li>
  * </ol>
  * A transaction is not fenced if its manager has no synchronization, or if no guard
- * watches its data. Both cases are reported once. A thread that enters a lease while its
- * transaction is open claims in that transaction.
+ * watches its data. Both cases are reported as mistakes. A thread that enters a lease
+ * while its transaction is open claims in that transaction.
  *
  * @since 0.1.0
  */
-public final class TransactionFence implements LeaseParticipant, TransactionExecutionListener, AopInfrastructureBean {
+public final class TransactionFence
+		implements LeaseParticipant, TransactionExecutionListener, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(TransactionFence.class);
 
@@ -87,9 +92,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 	/** The time by which all guards had committed the claim of an acquisition. */
 	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
-	private final Set<String> reported = ConcurrentHashMap.newKeySet();
-
-	private final SeparateTransactions separate = new SeparateTransactions();
+	private UnfencedTransactions unfenced = new UnfencedTransactions(GapListener.logging());
 
 	/**
 	 * Create a fence that never leaves the first claim to the transaction.
@@ -118,6 +121,11 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		this.guards = guards;
 		this.claimOnAcquire = claimOnAcquire;
 		this.keepsData = keepsData;
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.unfenced = new UnfencedTransactions(GapListener.of(beanFactory));
 	}
 
 	/**
@@ -331,7 +339,7 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 		}
 		TransactionState.begun(status);
 		if (!transaction.isReadOnly()) {
-			this.separate.begun();
+			this.unfenced.checkSeparate();
 			// Locks of different senders may have equal tokens
 			Set<Map.Entry<String, FencingToken>> claimed = new HashSet<>();
 			// All transactions claim in the same order, which prevents deadlocks
@@ -364,12 +372,8 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 				fenced.claim(new Claim(key(guard, lease), this.openClaims, basis(whole, transaction == null),
 						lease::isConfirmed), transaction == null && mayPredate(lease));
 			}
-			if (joining.isEmpty() && this.reported.add(name)) {
-				logger
-					.warn(("Transaction '%s' runs under lock %s, but no fencing guard watches its data: a holder that "
-							+ "has stalled can still write there. Set lock.fencing.jdbc.data-source to its data source, "
-							+ "or declare a JdbcFencingGuard for it. For MongoDB, set lock.fencing.mongodb.enabled=true")
-						.formatted(name, LockRequest.describe(lease.key())));
+			if (joining.isEmpty()) {
+				this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
 			}
 		}
 		catch (RuntimeException ex) {
@@ -425,7 +429,9 @@ public final class TransactionFence implements LeaseParticipant, TransactionExec
 
 	/** Note that the token protects a write. A claim without a transaction does not. */
 	private static void use(ManagedLease lease) {
-		Objects.requireNonNull(lease.fencingToken());
+		if (lease instanceof WatchedLease watched) {
+			watched.useToken();
+		}
 	}
 
 	@Override

@@ -15,6 +15,8 @@ import org.lockspring.core.SenderLocks;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
+import reactor.core.publisher.Mono;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -23,7 +25,6 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.transaction.annotation.Transactional;
-import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -49,7 +50,7 @@ class BorrowedTokenWarningTests {
 			Jobs jobs = context.getBean(Jobs.class);
 			assertThat(List.of(jobs.fenced(), jobs.bare(), jobs.bare(), jobs.efficient())).containsOnly("ran");
 			assertThat(output).containsOnlyOnce("did not read its fencing token")
-				.contains("Jobs#bare() has mode = CORRECTNESS");
+				.contains("Jobs#bare(): it has mode = CORRECTNESS");
 		});
 	}
 
@@ -67,8 +68,8 @@ class BorrowedTokenWarningTests {
 						.contextWrite((request) -> request.put(FencingTokenHeader.NAME, HEADER))
 						.block();
 				}
-				assertThat(output).containsOnlyOnce("Receiver#blocking(Supplier) has mode = CORRECTNESS")
-					.containsOnlyOnce("Receiver#reactive(Supplier) has mode = CORRECTNESS");
+				assertThat(output).containsOnlyOnce("Receiver#blocking(Supplier): it has mode = CORRECTNESS")
+					.containsOnlyOnce("Receiver#reactive(Supplier): it has mode = CORRECTNESS");
 			});
 	}
 

@@ -140,7 +140,7 @@ class PropertyMistakeTests {
 			.addFirst(new SystemEnvironmentPropertySource("all-systemEnvironment", variables));
 		LockMistakes mistakes = new LockMistakes(OnMistake.WARN);
 		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory(),
-				new Intentions(List.of(), List.of()))
+				new Intentions(List.of(), List.of(), List.of()))
 			.check(mistakes);
 		assertThat(mistakes.list()).isEmpty();
 	}

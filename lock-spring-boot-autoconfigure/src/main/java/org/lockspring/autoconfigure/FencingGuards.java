@@ -1,0 +1,157 @@
+package org.lockspring.autoconfigure;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.core.LockBackends;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.Gap;
+import org.lockspring.internal.GapListener;
+import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.sql.LockTables;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Decides which guards apply to the calling thread, and reports what they leave open.
+ * <p>
+ * Every {@link FencingGuard} bean applies. If the application declares JDBC guards
+ * itself, or its locks belong to transactions, it may have no table in the primary
+ * database. The guard of that database is then optional: it applies where it can work,
+ * and is a gap elsewhere.
+ */
+final class FencingGuards implements AopInfrastructureBean {
+
+	private final ObjectProvider<FencingGuard> beans;
+
+	private final SingletonSupplier<Optional<Implicit>> implicit;
+
+	/** Chosen late: a guard may need a transaction manager, which needs the fence. */
+	private final SingletonSupplier<List<FencingGuard>> chosen = SingletonSupplier.of(this::choose);
+
+	private final GapListener gaps;
+
+	/** Describing the table takes a connection. */
+	private final AtomicReference<String> missingTable = new AtomicReference<>("");
+
+	private volatile boolean sendersHaveTable;
+
+	FencingGuards(BeanFactory beanFactory) {
+		this.beans = beanFactory.getBeanProvider(FencingGuard.class);
+		this.implicit = SingletonSupplier.of(() -> beanFactory.getBeanProvider(Implicit.class).stream().findFirst());
+		this.gaps = GapListener.of(beanFactory);
+	}
+
+	/** Create a guard for the primary database. Does not connect. */
+	static JdbcFencingGuard ofPrimaryDatabase(LockProperties properties, BeanFactory beanFactory,
+			LockBackends backends) {
+		LockProperties.Fencing fencing = properties.fencing();
+		LockBackend origin = backends.correctness();
+		JdbcFencingGuard guard = new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory),
+				beanFactory.getBean(LockTables.class), (origin != null) ? origin.name() : "none",
+				fencing.claimTimeout(), fencing.jdbc().retention());
+		return guard;
+	}
+
+	List<FencingGuard> current() {
+		List<FencingGuard> all = this.chosen.obtain();
+		Implicit primary = this.implicit.obtain().orElse(null);
+		return (primary != null && all.contains(primary.guard()) && isReadOnly(primary.guard()))
+				? all.subList(1, all.size()) : all;
+	}
+
+	private List<FencingGuard> choose() {
+		List<FencingGuard> declared = this.beans.orderedStream().toList();
+		Implicit primary = this.implicit.obtain().orElse(null);
+		return (primary != null) ? Stream.concat(beside(declared, primary), declared.stream()).toList() : declared;
+	}
+
+	/**
+	 * Return the primary guard if it is needed and can work. Connects to the databases.
+	 */
+	private Stream<FencingGuard> beside(List<FencingGuard> declared, Implicit primary) {
+		JdbcFencingGuard guard = primary.guard();
+		// A routing data source may have no database for this thread
+		if (!guard.supportsProbe() || declared.stream()
+			.anyMatch((other) -> other instanceof JdbcFencingGuard jdbc && guard.guardsSameDatabaseAs(jdbc))) {
+			return Stream.empty();
+		}
+		if (primary.sendersOnly()) {
+			return Stream.of(new SenderOnlyGuard(guard, this));
+		}
+		String remedy;
+		try {
+			if (guard.hasTable()) {
+				return Stream.of(guard);
+			}
+			remedy = StringUtils.capitalize(guard.describeMissingTable("nothing remembers the newest token"))
+					+ ". Then restart the application";
+		}
+		catch (InvalidLockDefinitionException ex) {
+			remedy = String.valueOf(ex.getMessage());
+		}
+		// The application may write only to its other databases. A transaction in this
+		// one is a certain gap
+		this.gaps.report(new Gap(List.of("primary-database"), false, "The primary database is not fenced",
+				"a holder that has stalled can still write there", remedy));
+		return Stream.empty();
+	}
+
+	/** Return whether the primary database can check the token of a sender now. */
+	boolean checksSenders(JdbcFencingGuard guard) {
+		if (this.sendersHaveTable || guard.hasTable()) {
+			this.sendersHaveTable = true;
+			return !isReadOnly(guard);
+		}
+		// Another guard may watch all that senders write
+		this.gaps.report(new Gap(List.of("senders"), SenderOnlyGuard.isAlone(this.beans),
+				"The fencing tokens of senders are not checked in the database",
+				"a sender that has lost its lock can still write",
+				this.missingTable.updateAndGet((known) -> known.isEmpty()
+						? StringUtils.capitalize(guard.describeMissingTable("nothing remembers the newest token"))
+						: known)));
+		return false;
+	}
+
+	/**
+	 * The guard would refuse a read-only transaction, and a second connection for each
+	 * claim could exhaust the pool.
+	 */
+	private boolean isReadOnly(JdbcFencingGuard guard) {
+		if (!guard.isInReadOnlyTransaction()) {
+			return false;
+		}
+		this.gaps.report(new Gap(Gap.namesOf(TransactionSynchronizationManager.getCurrentTransactionName()), true,
+				TransactionGaps.subject(),
+				"it is read-only, so the fencing token of a lock that begins inside it is not claimed in the primary "
+						+ "database: a holder that has stalled can still change what this one reads there",
+				"Acquire the lock before that transaction begins, or remove readOnly = true"));
+		return true;
+	}
+
+	/**
+	 * The guard of the primary database. It is no {@link FencingGuard} bean, because the
+	 * application may inject its own by type.
+	 *
+	 * @param sendersOnly whether the application's own locks belong to transactions
+	 */
+	record Implicit(JdbcFencingGuard guard, boolean sendersOnly) implements AutoCloseable, AopInfrastructureBean {
+
+		@Override
+		public void close() {
+			this.guard.close();
+		}
+
+	}
+
+}

@@ -1,0 +1,67 @@
+package org.lockspring.transaction;
+
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
+import org.lockspring.LockMode;
+import org.lockspring.TrackedLease;
+import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.GapListener;
+import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.internal.transaction.TransactionState;
+
+import org.springframework.transaction.support.ResourceHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Reports the writing transactions that a CORRECTNESS lock does not protect. */
+record UnfencedTransactions(GapListener gaps) {
+
+	/**
+	 * Follow a transaction that has begun under a lock of the 'transaction' backend. The
+	 * lock belongs to another connection, and ends unnoticed if that one breaks.
+	 */
+	void checkSeparate() {
+		for (LockLease lease : CurrentLock.leases()) {
+			if (lease instanceof TrackedLease tracked && !(lease instanceof ManagedLease)
+					&& lease.mode() == LockMode.CORRECTNESS) {
+				TransactionState.writesUnder(tracked, false);
+				// A guess, because an audit log is harmless
+				this.gaps.report(TransactionGaps.of(lease, false,
+						"it is separate from the one that holds the lock, for example because of REQUIRES_NEW. If the "
+								+ "lock's connection breaks, it still commits, and can overwrite the work of the next holder",
+						"Write in the lock's transaction, or set lock.correctness.backend to another backend than "
+								+ "'transaction'. Writes that need no lock, such as an audit log, can stay"));
+			}
+		}
+	}
+
+	/**
+	 * Report a transaction that no guard joins.
+	 * @param hasGuards whether the application relies on guards at all
+	 */
+	void unguarded(ManagedLease lease, FencedLease fenced, boolean hasGuards) {
+		if (hasGuards && TransactionSynchronizationManager.isSynchronizationActive()) {
+			// Only the end shows whether its code has read the token
+			fenced.checkAtCommit(() -> report(lease, hasResource() && !TransactionGaps.mayBeFencedByHand(lease)));
+		}
+		else {
+			report(lease, false);
+		}
+	}
+
+	/** Spring Batch, for example, has transactions without any data. */
+	private static boolean hasResource() {
+		return TransactionSynchronizationManager.getResourceMap()
+			.values()
+			.stream()
+			.anyMatch(ResourceHolder.class::isInstance);
+	}
+
+	private void report(ManagedLease lease, boolean certain) {
+		this.gaps.report(TransactionGaps.of(lease, certain,
+				"no fencing guard watches its data, so a holder that has stalled can still write there",
+				"Declare a JdbcFencingGuard bean for its data source, or name that in lock.fencing.jdbc.data-source, and "
+						+ "create the guard's table. For MongoDB, set lock.fencing.mongodb.enabled=true. In place of JTA, use "
+						+ "a local transaction manager"));
+	}
+
+}
