@@ -37,6 +37,7 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
@@ -74,6 +75,8 @@ class ArchitectureTests {
 
 	private static final String STATE = "internal.transaction";
 
+	private static final String DATA_SOURCES = "internal.jdbc";
+
 	/** What the code for both lines of Spring Boot shares. */
 	private static final String BOOT = "internal.boot";
 
@@ -98,10 +101,10 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.data.redis..", "io.lettuce..", "redis.clients.."), Set.of("redis")),
 			Map.entry(List.of("org.springframework.data.mongodb..", "com.mongodb..", "org.bson.."), Set.of("mongodb")),
 			Map.entry(List.of("org.springframework.r2dbc..", "io.r2dbc.."), Set.of("r2dbc")),
-			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc")),
-			Map.entry(List.of("java.sql.."), Set.of("jdbc", "jpa")),
+			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc", DATA_SOURCES)),
+			Map.entry(List.of("java.sql.."), Set.of("jdbc", DATA_SOURCES, "jpa")),
 			Map.entry(List.of("org.springframework.transaction.."),
-					Set.of("transaction", STATE, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
+					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
@@ -308,8 +311,8 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", STATE, "core", "leader", "once",
-				"assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", STATE, DATA_SOURCES, "core", "leader",
+				"once", "assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -318,11 +321,12 @@ class ArchitectureTests {
 		layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
 		layers = layers.whereLayer(STATE).mayOnlyAccessLayers("root", "internal");
+		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers("sql", STATE, "root", "internal");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing");
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
-				.mayOnlyAccessLayers("backend", "sql", STATE, "root", "fencing", "internal");
+				.mayOnlyAccessLayers("backend", "sql", STATE, DATA_SOURCES, "root", "fencing", "internal");
 		}
 		// No backend: its library may be absent at run time
 		layers = layers.whereLayer("core").mayOnlyAccessLayers("backend", "root", "fencing", "internal");

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.internal.jdbc.Routing;
 
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aot.hint.ExecutableMode;
@@ -58,6 +59,11 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
 				(type) -> type.withMethod("determineTargetDataSource", List.of(), ExecutableMode.INVOKE));
+		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_ROUTER,
+				(type) -> type.withMethod("getConnection", List.of(), ExecutableMode.INVOKE)
+					.withMethod("determineDataSource", List.of(), ExecutableMode.INVOKE));
+		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_TARGET,
+				(type) -> type.withMethod("getRealDataSource", List.of(), ExecutableMode.INVOKE));
 	}
 
 }

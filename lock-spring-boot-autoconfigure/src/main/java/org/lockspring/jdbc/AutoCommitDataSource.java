@@ -1,14 +1,10 @@
 package org.lockspring.jdbc;
 
-import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
-import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
@@ -21,18 +17,18 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
+
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.RecoverableDataAccessException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Runs statements outside of the caller's transaction. Each statement commits at once:
@@ -114,7 +110,7 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 	}
 
 	private <T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
-		try (Connection connection = forWriting(obtainTargetDataSource()::getConnection)) {
+		try (Connection connection = Routing.forWriting(obtainTargetDataSource()::getConnection)) {
 			JdbcSession session = new JdbcSession(this, JdbcSession.database(connection, this.tables), this.timeout);
 			boolean autoCommit = connection.getAutoCommit();
 			Integer networkTimeout = hasNetworkTimeout(session.database(), connection) ? connection.getNetworkTimeout()
@@ -218,51 +214,6 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 		}
 		catch (SQLException ex) {
 			// The connection is broken, and the pool removes it
-		}
-	}
-
-	/**
-	 * Return the data source that the calling thread would use to write.
-	 * @throws SQLException if the routing data source cannot choose one
-	 */
-	static DataSource route(AbstractRoutingDataSource routing) throws SQLException {
-		Method route = Objects
-			.requireNonNull(ReflectionUtils.findMethod(routing.getClass(), "determineTargetDataSource"));
-		ReflectionUtils.makeAccessible(route);
-		return forWriting(() -> (DataSource) Objects.requireNonNull(ReflectionUtils.invokeMethod(route, routing)));
-	}
-
-	/**
-	 * Return whether a data source has a database for the calling thread. Does not
-	 * connect.
-	 */
-	static boolean hasRoute(@Nullable DataSource dataSource) {
-		if (dataSource instanceof DelegatingDataSource delegating) {
-			return hasRoute(delegating.getTargetDataSource());
-		}
-		try {
-			return !(dataSource instanceof AbstractRoutingDataSource routing) || hasRoute(route(routing));
-		}
-		catch (SQLException ex) {
-			return false;
-		}
-	}
-
-	/**
-	 * Open a connection, or choose a database, as if the caller's transaction could
-	 * write. A routing data source may choose a replica for a read-only transaction.
-	 */
-	private static <T> T forWriting(Callable<T> opening) throws SQLException {
-		boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
-		TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
-		try {
-			return opening.call();
-		}
-		catch (Exception ex) {
-			throw new SQLTransientConnectionException(ex.getMessage(), LockFailure.NOT_CONNECTED, ex);
-		}
-		finally {
-			TransactionSynchronizationManager.setCurrentTransactionReadOnly(readOnly);
 		}
 	}
 

@@ -18,6 +18,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
 import org.lockspring.internal.PendingAdvice;
+import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
@@ -189,7 +190,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 							+ "', which cannot claim a fencing token",
 					"Acquire the lock before that transaction begins, or remove readOnly = true");
 		}
-		if (!connected && postpone(resource, token) && !AutoCommitDataSource.hasRoute(this.dataSource)) {
+		if (!connected && postpone(resource, token) && !Routing.hasRoute(this.dataSource)) {
 			return;
 		}
 		try {
@@ -345,7 +346,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	@Override
 	public boolean supportsProbe() {
-		return AutoCommitDataSource.hasRoute(this.dataSource);
+		return Routing.hasRoute(this.dataSource);
 	}
 
 	/**

@@ -26,9 +26,13 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.TokenLimit;
+import org.lockspring.internal.GapListener;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.DataAccessException;
 
 /**
@@ -46,7 +50,7 @@ import org.springframework.dao.DataAccessException;
  *
  * @since 0.1.0
  */
-public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInfrastructureBean {
+public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(JdbcLockBackend.class);
 
@@ -64,10 +68,13 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 	 */
 	private final Map<LockAttempt, LockTable> unanswered = Collections.synchronizedMap(new WeakHashMap<>());
 
+	private GapListener gaps = GapListener.logging();
+
 	/**
 	 * Create a backend that takes connections from a data source. Does not connect.
 	 * @param dataSource the database. A routing data source chooses it in the thread that
-	 * acquires a lock; renewal and release use the same database
+	 * acquires a lock; renewal and release use the same database. If they cannot reach
+	 * it, the acquisition reports a mistake
 	 * @param retention how long the row of a lock remains after its last use, above zero.
 	 * A token of a later use is larger unless the database's clock stepped back by more
 	 * than that
@@ -105,7 +112,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 		requirePositive("lock.jdbc.retention", retention, "7d");
 		requirePositive("lock.jdbc.timeout", timeout, "5s");
 		this.tables = new RoutedDatabases<>(dataSource, connections,
-				(target, own) -> new LockTable(own, timeout, tables));
+				(target, own) -> new LockTable(target, own, timeout, tables, (gap) -> this.gaps.report(gap)));
 		try {
 			table("Locks cannot be used");
 		}
@@ -133,6 +140,11 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, AopInf
 		catch (DataAccessException ex) {
 			throw LockFailure.translate(ex, failure, null);
 		}
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.gaps = GapListener.of(beanFactory);
 	}
 
 	Housekeeping housekeeping() {

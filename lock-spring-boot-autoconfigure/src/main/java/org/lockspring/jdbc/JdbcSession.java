@@ -109,6 +109,10 @@ final class JdbcSession implements TransactionSession {
 		return this.database;
 	}
 
+	Location location() {
+		return withConnection((connection) -> Location.of(connection, dialect()));
+	}
+
 	SqlDialect dialect() {
 		return this.database.dialect();
 	}

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -11,6 +12,7 @@ import java.util.function.Function;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
@@ -19,12 +21,15 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.GapListener;
+import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
+
 import org.springframework.dao.DataAccessException;
 
 /**
@@ -67,6 +72,11 @@ final class LockTable {
 
 	private final AutoCommitDataSource database;
 
+	private final EntryPath direct;
+
+	/** {@code null} if all threads are known to get the same database. */
+	private final @Nullable EntryPaths paths;
+
 	private final OwnerColumn owners = new OwnerColumn("lock_entry");
 
 	private final OldRows oldRows = oldRows();
@@ -76,8 +86,16 @@ final class LockTable {
 	/** {@code null} if the database has not answered yet. */
 	private volatile @Nullable SqlDatabase known;
 
-	LockTable(DataSource dataSource, Duration timeout, LockTables tables) {
-		this.database = new AutoCommitDataSource(dataSource, timeout, tables);
+	/**
+	 * Create an instance.
+	 * @param target the application's data source
+	 * @param connections the data source of the library's statements, for the same
+	 * database
+	 */
+	LockTable(DataSource target, DataSource connections, Duration timeout, LockTables tables, GapListener gaps) {
+		this.database = new AutoCommitDataSource(connections, timeout, tables);
+		this.direct = new EntryPath(this.database, "");
+		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout, gaps) : null;
 		this.blocked = new BlockedRequests(timeout);
 	}
 
@@ -90,7 +108,8 @@ final class LockTable {
 		this.oldRows.use(attempt.name());
 		Answer answer;
 		try {
-			answer = this.blocked.await(() -> tryOnce((session) -> acquire(session, attempt, predecessor)));
+			answer = this.blocked
+				.await(() -> tryOnce(this.direct, (session) -> acquire(session, attempt, predecessor)));
 		}
 		catch (DataAccessException ex) {
 			LockUnavailableException failure = translate(ex,
@@ -100,12 +119,31 @@ final class LockTable {
 			}
 			throw failure;
 		}
-		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable))
+		if (answer.granted && this.paths != null) {
+			verify(this.paths, attempt);
+		}
+		return answer.granted
+				? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable && this.paths == null))
 				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
 						: new Acquisition.Busy(null, null);
 	}
 
+	private void verify(EntryPaths paths, LockAttempt attempt) {
+		try {
+			paths.verify(attempt,
+					(path) -> tryOnce(path, (session) -> find(path, session, row(session, attempt))).granted);
+		}
+		catch (InvalidLockDefinitionException ex) {
+			// No other thread could release it
+			abandon(attempt);
+			throw ex;
+		}
+	}
+
 	private Answer acquire(JdbcSession session, LockAttempt attempt, String predecessor) {
+		if (this.paths != null) {
+			this.paths.locate(attempt, session);
+		}
 		Map<String, Object> row = row(session, attempt);
 		row.put("ttl", micros(attempt.ttl()));
 		row.put("predecessor", this.owners.fit(session, predecessor));
@@ -118,7 +156,7 @@ final class LockTable {
 			.stream()
 			.findFirst()
 			.map((found) -> new Answer(found.number(0) == 1, found.number(1), found.number(2), found.text(3)))
-			.orElseGet(() -> find(session, row).refused());
+			.orElseGet(() -> find(this.direct, session, row).refused());
 	}
 
 	/**
@@ -128,8 +166,8 @@ final class LockTable {
 	private Optional<Answer> readAndTake(JdbcSession session, Map<String, Object> row) {
 		List<SqlRow> found = session.query(FIND, row);
 		if (found.isEmpty()) {
-			return session.insertUnlessPresent(limitWait(session, INSERT), row) ? Optional.of(find(session, row))
-					: Optional.empty();
+			return session.insertUnlessPresent(limitWait(session, INSERT), row)
+					? Optional.of(find(this.direct, session, row)) : Optional.empty();
 		}
 		Answer before = answer(found.get(0), row);
 		boolean own = before.owner.equals(row.get("owner"));
@@ -154,14 +192,30 @@ final class LockTable {
 	}
 
 	private CompletionStage<Ownership> update(String sql, String operation, Entry entry, Duration ttl) {
-		return send("Lock " + entry.attempt.description() + " could not be " + operation, (session) -> {
+		EntryPaths verified = this.paths;
+		EntryPath path = pathOf(entry.attempt);
+		CompletionStage<Ownership> response = update(path, sql, operation, entry, ttl);
+		if (verified == null || verified.of(entry.attempt) == null) {
+			return response;
+		}
+		// This thread may have another tenant by now
+		return response.thenCompose((found) -> (found == Ownership.HELD) ? response : response
+			.thenComposeAsync((missed) -> update(path, sql, operation, entry, ttl), verified.withoutContext()));
+	}
+
+	private EntryPath pathOf(LockAttempt attempt) {
+		return Objects.requireNonNullElse((this.paths != null) ? this.paths.of(attempt) : null, this.direct);
+	}
+
+	private CompletionStage<Ownership> update(EntryPath path, String sql, String operation, Entry entry, Duration ttl) {
+		return send(path, "Lock " + entry.attempt.description() + " could not be " + operation, (session) -> {
 			Map<String, Object> row = row(session, entry.attempt);
 			row.put("token", entry.token);
 			row.put("ttl", micros(ttl));
-			if (session.update(limitWait(session, sql), row) > 0) {
+			if (session.update(path.qualify(limitWait(session, sql)), row) > 0) {
 				return Ownership.HELD;
 			}
-			Answer found = find(session, row);
+			Answer found = find(path, session, row);
 			if (found.left <= 0) {
 				return Ownership.EXPIRED;
 			}
@@ -175,16 +229,17 @@ final class LockTable {
 	 * @return whether the attempt had acquired it
 	 */
 	CompletionStage<Boolean> abandon(LockAttempt attempt) {
-		return send("Lock " + attempt.description() + " could not be released", (session) -> {
+		EntryPath path = pathOf(attempt);
+		return send(path, "Lock " + attempt.description() + " could not be released", (session) -> {
 			Map<String, Object> row = row(session, attempt);
 			row.put("text", attempt.owner());
-			return session.update(limitWait(session, ABANDON), row) > 0;
+			return session.update(path.qualify(limitWait(session, ABANDON)), row) > 0;
 		});
 	}
 
 	/** Raise the token of a lock that was acquired before. */
 	CompletionStage<Integer> raise(String name, long token) {
-		return send("The token of '" + name + "' could not be raised", (session) -> session
+		return send(this.direct, "The token of '" + name + "' could not be raised", (session) -> session
 			.update(limitWait(session, RAISE), Map.of("name", new SqlKey(name), "token", token)));
 	}
 
@@ -219,8 +274,8 @@ final class LockTable {
 	}
 
 	/** As {@link #call}, but retries in the background while the row is locked. */
-	private <T> CompletionStage<T> send(String failure, Function<JdbcSession, T> statements) {
-		return this.blocked.send(() -> tryOnce(statements), (ex) -> translate(ex, failure));
+	private <T> CompletionStage<T> send(EntryPath path, String failure, Function<JdbcSession, T> statements) {
+		return this.blocked.send(() -> tryOnce(path, statements), (ex) -> translate(ex, failure));
 	}
 
 	/**
@@ -229,15 +284,15 @@ final class LockTable {
 	 */
 	private <T> T call(String failure, Function<JdbcSession, T> statements) {
 		try {
-			return tryOnce(statements);
+			return tryOnce(this.direct, statements);
 		}
 		catch (DataAccessException ex) {
 			throw translate(ex, failure);
 		}
 	}
 
-	private <T> T tryOnce(Function<JdbcSession, T> statements) {
-		return this.database.callUnlessBlocked((session) -> {
+	private <T> T tryOnce(EntryPath path, Function<JdbcSession, T> statements) {
+		return path.database().callUnlessBlocked((session) -> {
 			this.known = session.database();
 			return statements.apply(session);
 		});
@@ -247,8 +302,8 @@ final class LockTable {
 		return LockFailure.translate(ex, failure, this.known);
 	}
 
-	private static Answer find(JdbcSession session, Map<String, Object> row) {
-		List<SqlRow> found = session.query(FIND, row);
+	private static Answer find(EntryPath path, JdbcSession session, Map<String, Object> row) {
+		List<SqlRow> found = session.query(path.qualify(FIND), row);
 		return found.isEmpty() ? NO_ROW : answer(found.get(0), row);
 	}
 

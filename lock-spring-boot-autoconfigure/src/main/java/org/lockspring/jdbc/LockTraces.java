@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
@@ -50,9 +51,8 @@ public final class LockTraces {
 	 */
 	public static <T> Optional<T> read(DataSource dataSource, LockTables tables, Duration timeout,
 			Function<LockTraces, Optional<T>> question) {
-		return !AutoCommitDataSource.hasRoute(dataSource) ? Optional.empty()
-				: new AutoCommitDataSource(dataSource, timeout, tables)
-					.call((session) -> question.apply(new LockTraces(session)));
+		return !Routing.hasRoute(dataSource) ? Optional.empty() : new AutoCommitDataSource(dataSource, timeout, tables)
+			.call((session) -> question.apply(new LockTraces(session)));
 	}
 
 	/**

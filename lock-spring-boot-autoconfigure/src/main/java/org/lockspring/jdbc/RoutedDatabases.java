@@ -5,7 +5,6 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
@@ -13,11 +12,9 @@ import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.lockspring.internal.jdbc.Routing;
+
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
 /**
  * Keeps something for each database behind a data source. There is only one, unless a
@@ -28,6 +25,8 @@ final class RoutedDatabases<T> {
 	private static final Log logger = LogFactory.getLog(RoutedDatabases.class);
 
 	private final DataSource dataSource;
+
+	private final boolean routing;
 
 	private final UnaryOperator<DataSource> connections;
 
@@ -43,26 +42,18 @@ final class RoutedDatabases<T> {
 	 */
 	RoutedDatabases(DataSource dataSource, UnaryOperator<DataSource> connections,
 			BiFunction<DataSource, DataSource, T> factory) {
-		this.dataSource = withoutProxies(dataSource);
+		this.dataSource = Routing.withoutProxies(dataSource);
+		this.routing = Routing.isRouter(this.dataSource);
 		this.connections = connections;
 		this.factory = factory;
 	}
 
-	/** Remove the proxies that only choose when to connect, and for which transaction. */
-	static DataSource withoutProxies(DataSource dataSource) {
-		DataSource target = dataSource;
-		while (target instanceof TransactionAwareDataSourceProxy || target instanceof LazyConnectionDataSourceProxy) {
-			target = Objects.requireNonNull(((DelegatingDataSource) target).getTargetDataSource());
-		}
-		return target;
-	}
-
 	boolean isRouting() {
-		return this.dataSource instanceof AbstractRoutingDataSource;
+		return this.routing;
 	}
 
 	boolean hasRoute() {
-		return AutoCommitDataSource.hasRoute(this.dataSource);
+		return Routing.hasRoute(this.dataSource);
 	}
 
 	/**
@@ -70,14 +61,12 @@ final class RoutedDatabases<T> {
 	 * @throws CannotGetJdbcConnectionException if the data source cannot choose one
 	 */
 	T current() {
-		DataSource target = this.dataSource;
-		while (target instanceof AbstractRoutingDataSource routing) {
-			try {
-				target = withoutProxies(AutoCommitDataSource.route(routing));
-			}
-			catch (SQLException ex) {
-				throw new CannotGetJdbcConnectionException("There is no database for this thread", ex);
-			}
+		DataSource target;
+		try {
+			target = this.routing ? Routing.target(this.dataSource) : this.dataSource;
+		}
+		catch (SQLException ex) {
+			throw new CannotGetJdbcConnectionException("There is no database for this thread", ex);
 		}
 		return this.databases.computeIfAbsent(target, (found) -> {
 			DataSource own = this.connections.apply(found);

@@ -22,6 +22,8 @@ abstract class InnoDbDialect extends SqlDialect {
 			case NOW -> "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))";
 			case CLOCK -> "SELECT {now}";
 			case TIME_AGO -> "CURRENT_TIMESTAMP(6) - INTERVAL {seconds} SECOND";
+			// A driver may not notice a USE statement
+			case CURRENT_SCHEMA -> "SELECT COALESCE(DATABASE(), '')";
 			case LIMIT -> "LIMIT {rows}";
 			// A duplicate key would take a shared lock, and two callers would deadlock
 			case ROW_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE name = name";

@@ -163,7 +163,13 @@ public enum SqlText {
 	WAIT_LIMIT(""),
 
 	/** For R2DBC: sets the {@link #WAIT_LIMIT} to <code>{value}</code>. */
-	SET_WAIT_LIMIT("");
+	SET_WAIT_LIMIT(""),
+
+	/**
+	 * A query for the schema of unqualified names, if the driver can report an outdated
+	 * one. Optional.
+	 */
+	CURRENT_SCHEMA("");
 
 	private final String standard;
 

@@ -3,7 +3,6 @@ package org.lockspring.composition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -37,10 +36,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -53,9 +49,9 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 @UsesServer("h2")
 class TenantAdviceTests {
 
-	private final DataSource south = database();
+	private final DataSource south = ThreadDataSources.database("lock", "fence", "run");
 
-	private final DataSource north = database();
+	private final DataSource north = ThreadDataSources.database("lock", "fence", "run");
 
 	static Stream<Arguments> calls() {
 		Map<String, BiConsumer<Jobs, Runnable>> calls = Map.of("transactional", Jobs::transactional, "plain",
@@ -171,16 +167,6 @@ class TenantAdviceTests {
 	private static ApplicationContextRunner application(String backend) {
 		return Wallets.application(backend, Jobs.class, Advice.class, Unordered.class, Witness.class)
 			.withPropertyValues("lock.on-mistake=fail");
-	}
-
-	private static DataSource database() {
-		DataSource database = new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
-		for (String table : List.of("lock", "fence", "run")) {
-			new ResourceDatabasePopulator(new ClassPathResource("org/lockspring/jdbc/schema-" + table + "-h2.sql"))
-				.execute(database);
-		}
-		new Wallets().open(new JdbcTemplate(database));
-		return database;
 	}
 
 	private static int balance(DataSource database) {

@@ -1,13 +1,17 @@
 package org.lockspring.composition;
 
+import java.util.List;
+
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.testing.LongTtl;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -49,6 +53,15 @@ class Wallets {
 
 	int balance() {
 		return this.jdbc.queryForObject("SELECT balance FROM wallet", Integer.class);
+	}
+
+	/** Return the statements of the mistakes, and of those that are only suspected. */
+	static List<String> reports(BeanFactory application) {
+		return LockMistakes.of(application)
+			.list()
+			.stream()
+			.map((mistake) -> mistake.statement() + ". " + mistake.remedy())
+			.toList();
 	}
 
 	/** Read the balance, run something, and write the sum. */
