@@ -13,6 +13,7 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.jdbc.ReplicaReads;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jpa.DetachedEntityCheck;
 import org.lockspring.jpa.PersistenceContextRefresh;
@@ -27,6 +28,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -231,6 +233,17 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	}
 
 	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(JdbcTemplate.class)
+	static class Replicas implements AopInfrastructureBean {
+
+		@Bean
+		ReplicaReads distributedLockReplicaReads(BeanFactory beanFactory) {
+			return new ReplicaReads(beanFactory);
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(SqlSessionHolder.class)
 	static class MyBatis implements AopInfrastructureBean {
 
@@ -247,8 +260,11 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	 * customizers do not reach all of them, for example not a transaction manager that is
 	 * only a property of a {@link TransactionTemplate}.
 	 */
-	record TransactionFenceRegistrar(ObjectProvider<TransactionFence> fence,
-			ObjectProvider<DeferredRelease> release) implements BeanPostProcessor, AopInfrastructureBean {
+	record TransactionFenceRegistrar(ObjectProvider<TransactionFence> fence, ObjectProvider<DeferredRelease> release,
+			@Qualifier("distributedLockReplicaReads") ObjectProvider<TransactionExecutionListener> replicas)
+			implements
+				BeanPostProcessor,
+				AopInfrastructureBean {
 
 		@Override
 		public Object postProcessAfterInitialization(Object bean, String beanName) {
@@ -258,6 +274,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 				// A set, because a manager may be processed twice and share its list
 				Set<TransactionExecutionListener> listeners = new LinkedHashSet<>(
 						configurable.getTransactionExecutionListeners());
+				this.replicas.ifAvailable(listeners::add);
 				this.fence.ifAvailable(listeners::add);
 				this.release.ifAvailable(listeners::add);
 				configurable.setTransactionExecutionListeners(listeners);

@@ -48,6 +48,9 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl",
 				(type) -> type.withField("namedQueryMemento"));
+		reflection.registerTypeIfPresent(classLoader,
+				"org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy",
+				(type) -> type.withField("readOnlyDataSource"));
 		reflection.registerType(ReflectiveMethodInvocation.class, (type) -> type.withField("currentInterceptorIndex"));
 		reflection.registerType(ApplicationListenerMethodAdapter.class,
 				(type) -> type.withMethod("getTargetMethod", List.of(), ExecutableMode.INVOKE));

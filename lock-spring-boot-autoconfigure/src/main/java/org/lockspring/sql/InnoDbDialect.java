@@ -24,6 +24,8 @@ abstract class InnoDbDialect extends SqlDialect {
 			case TIME_AGO -> "CURRENT_TIMESTAMP(6) - INTERVAL {seconds} SECOND";
 			// A driver may not notice a USE statement
 			case CURRENT_SCHEMA -> "SELECT COALESCE(DATABASE(), '')";
+			case IS_REPLICA ->
+				"SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND Value <> 'OFF'";
 			case LIMIT -> "LIMIT {rows}";
 			// A duplicate key would take a shared lock, and two callers would deadlock
 			case ROW_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE name = name";

@@ -75,6 +75,7 @@ final class PostgreSqlDialect extends SqlDialect {
 	public String text(SqlText text) {
 		return switch (text) {
 			case NOW -> "CAST(EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000 AS BIGINT)";
+			case IS_REPLICA -> "SELECT 1 WHERE pg_is_in_recovery()";
 			case TIME -> "CLOCK_TIMESTAMP()";
 			case TIME_AGO -> "CURRENT_TIMESTAMP - INTERVAL '{seconds}' SECOND";
 			// The planner scans a small table. Only an upsert always uses the index

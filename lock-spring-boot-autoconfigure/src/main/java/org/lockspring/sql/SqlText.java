@@ -169,7 +169,10 @@ public enum SqlText {
 	 * A query for the schema of unqualified names, if the driver can report an outdated
 	 * one. Optional.
 	 */
-	CURRENT_SCHEMA("");
+	CURRENT_SCHEMA(""),
+
+	/** Returns a row if the server is a read replica. Optional. */
+	IS_REPLICA("");
 
 	private final String standard;
 

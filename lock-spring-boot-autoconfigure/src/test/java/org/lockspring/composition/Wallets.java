@@ -1,6 +1,7 @@
 package org.lockspring.composition;
 
 import java.util.List;
+import java.util.function.Supplier;
 
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
@@ -80,6 +81,11 @@ class Wallets {
 	@DistributedLock(key = KEY, mode = LockMode.CORRECTNESS)
 	void inTransaction(Runnable work) {
 		work.run();
+	}
+
+	@Transactional(readOnly = true)
+	<T> T reading(Supplier<T> work) {
+		return work.get();
 	}
 
 	@DistributedLock(key = KEY, mode = LockMode.CORRECTNESS)
