@@ -7,6 +7,7 @@ import javax.sql.DataSource;
 
 import org.lockspring.jdbc.FencedDataSource;
 import org.lockspring.transaction.TransactionFence;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -33,7 +34,9 @@ record AutoCommitFencing(ConfigurableListableBeanFactory beanFactory,
 				&& isGuarded(beanName)) {
 			SingletonSupplier<TransactionFence> fence = SingletonSupplier
 				.of(() -> this.beanFactory.getBean(TransactionFence.class));
-			return new FencedDataSource(dataSource, (manager) -> fence.obtain().register(manager));
+			FencedDataSource fenced = new FencedDataSource(dataSource, (manager) -> fence.obtain().register(manager));
+			fenced.setBeanFactory(this.beanFactory);
+			return fenced;
 		}
 		return bean;
 	}

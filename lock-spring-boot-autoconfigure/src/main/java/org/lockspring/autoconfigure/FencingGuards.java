@@ -60,6 +60,7 @@ final class FencingGuards implements AopInfrastructureBean {
 		JdbcFencingGuard guard = new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory),
 				beanFactory.getBean(LockTables.class), (origin != null) ? origin.name() : "none",
 				fencing.claimTimeout(), fencing.jdbc().retention());
+		guard.setBeanFactory(beanFactory);
 		return guard;
 	}
 

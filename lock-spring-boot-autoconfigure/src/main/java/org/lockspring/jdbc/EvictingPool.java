@@ -25,7 +25,7 @@ final class EvictingPool {
 	static <T> T execute(PreparedStatement statement, PreparedStatementCallback<T> callback) throws SQLException {
 		Statement pooled = POSSIBLE ? FencedDataSource.targetOf(statement) : null;
 		if (pooled == null || !pooled.getClass().getName().startsWith("com.zaxxer.hikari.")) {
-			return Objects.requireNonNull(callback.doInPreparedStatement(statement));
+			return OwnStatements.execute(statement, callback);
 		}
 		try {
 			return Objects.requireNonNull(callback.doInPreparedStatement(pooled.unwrap(PreparedStatement.class)));

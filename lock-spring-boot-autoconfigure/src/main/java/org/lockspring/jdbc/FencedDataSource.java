@@ -10,7 +10,11 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.GapListener;
+
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -21,13 +25,16 @@ import org.springframework.util.ReflectionUtils;
  * Fences auto-commit statements. Under a CORRECTNESS lock, each {@code INSERT},
  * {@code UPDATE}, {@code DELETE}, {@code MERGE} and {@code REPLACE}, and each batch with
  * one, runs in a fenced transaction on its own connection. Queries, DDL and procedure
- * calls are not fenced.
+ * calls are not fenced. A write in a transaction that no fenced manager has begun is
+ * reported as a mistake.
  *
  * @since 0.1.0
  */
-public final class FencedDataSource extends DelegatingDataSource implements InfrastructureProxy {
+public final class FencedDataSource extends DelegatingDataSource implements InfrastructureProxy, BeanFactoryAware {
 
 	private final Consumer<ConfigurableTransactionManager> fence;
+
+	private GapListener gaps = GapListener.logging();
 
 	/**
 	 * Create a wrapper.
@@ -37,6 +44,11 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	public FencedDataSource(DataSource target, Consumer<ConfigurableTransactionManager> fence) {
 		super(target);
 		this.fence = fence;
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.gaps = GapListener.of(beanFactory);
 	}
 
 	@Override
@@ -62,7 +74,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 			Object result = AopUtils.invokeJoinpointUsingReflection(connection, method, args);
 			return !(result instanceof Statement statement) ? result
 					: proxy(method.getReturnType(), new FencedStatement(statement, (Connection) proxy, args,
-							new StatementTransaction(getWrappedObject(), connection, this.fence)));
+							new StatementTransaction(getWrappedObject(), connection, this.fence), this.gaps));
 		});
 	}
 

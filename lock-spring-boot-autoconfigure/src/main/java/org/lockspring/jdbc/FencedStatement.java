@@ -8,7 +8,11 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.internal.GapListener;
+import org.lockspring.internal.transaction.TransactionState;
+
 import org.springframework.aop.support.AopUtils;
 
 /** A statement of a {@link FencedDataSource}, which decides what needs a transaction. */
@@ -18,9 +22,6 @@ final class FencedStatement implements InvocationHandler {
 	private static final Pattern WRITE = Pattern
 		.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:WITH\\b.*?\\b)?(?:INSERT|UPDATE|DELETE|MERGE|REPLACE)\\b");
 
-	private static final Pattern OF_THE_LOCKS = Pattern.compile(
-			"(?:WITH granted AS \\(\\s*)?(?:UPDATE|DELETE FROM|(?:INSERT|INSERT IGNORE|MERGE) INTO) lock_(?:entry|fence|run)\\b");
-
 	private final Statement target;
 
 	private final Connection connection;
@@ -29,10 +30,13 @@ final class FencedStatement implements InvocationHandler {
 
 	private final StatementTransaction transaction;
 
+	private final GapListener gaps;
+
 	private boolean batchWrites;
 
 	FencedStatement(Statement target, Connection connection, Object @Nullable [] creation,
-			StatementTransaction transaction) {
+			StatementTransaction transaction, GapListener gaps) {
+		this.gaps = gaps;
 		this.target = target;
 		this.connection = connection;
 		this.prepared = sql(creation, "");
@@ -53,21 +57,31 @@ final class FencedStatement implements InvocationHandler {
 		}
 		CurrentLock.Callback<@Nullable Object, Throwable> call = () -> AopUtils
 			.invokeJoinpointUsingReflection(this.target, method, (args != null) ? args : new Object[0]);
-		if (name.startsWith("execute") && this.connection.getAutoCommit() && isUnderLock()
-				&& (writingBatch || writes(sql(args, this.prepared)))) {
-			// In a transaction, PostgreSQL would return a cursor, which the commit closes
-			this.target.setFetchSize(0);
-			return this.transaction.run(call);
+		LockLease lease = (name.startsWith("execute") && !OwnStatements.isExecuting()) ? leaseWithToken() : null;
+		if (lease != null && (writingBatch || writes(sql(args, this.prepared)))) {
+			if (this.connection.getAutoCommit()) {
+				// In a transaction, PostgreSQL would return a cursor, which the commit
+				// closes
+				this.target.setFetchSize(0);
+				return this.transaction.run(call);
+			}
+			if (!TransactionState.isFollowed()) {
+				this.gaps.report(ForeignTransactions.writesUnder(lease));
+			}
 		}
 		return name.equals("getConnection") ? this.connection : call.run();
 	}
 
-	private static boolean isUnderLock() {
-		return CurrentLock.leases().stream().anyMatch((lease) -> lease.mode() == LockMode.CORRECTNESS);
+	private static @Nullable LockLease leaseWithToken() {
+		return CurrentLock.leases()
+			.stream()
+			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS)
+			.findFirst()
+			.orElse(null);
 	}
 
 	private static boolean writes(String sql) {
-		return WRITE.matcher(sql).lookingAt() && !OF_THE_LOCKS.matcher(sql).lookingAt();
+		return WRITE.matcher(sql).lookingAt();
 	}
 
 	private static String sql(Object @Nullable [] args, String otherwise) {

@@ -17,6 +17,7 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.GapListener;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.transaction.TransactionState;
@@ -27,6 +28,8 @@ import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlTrait;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
@@ -55,7 +58,7 @@ import org.springframework.util.function.ThrowingSupplier;
  *
  * @since 0.1.0
  */
-public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopInfrastructureBean {
+public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
 
 	/**
 	 * The default time for which the row of a lock remains after its last use.
@@ -83,6 +86,8 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 
 	/** The guard for the tokens of senders, which may be this one. */
 	private final JdbcFencingGuard senders;
+
+	private GapListener gaps = GapListener.logging();
 
 	/**
 	 * Create a guard with the {@link #DEFAULT_RETENTION}. Does not connect.
@@ -163,6 +168,12 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 	}
 
 	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.gaps = GapListener.of(beanFactory);
+		this.senders.gaps = this.gaps;
+	}
+
+	@Override
 	public JdbcFencingGuard forSenders() {
 		return this.senders;
 	}
@@ -199,7 +210,14 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, AopI
 				this.autoCommit.retry(() -> claimAndCommit(this.table.obtain(), resource, token));
 			}
 			else {
-				this.autoCommit.callRepeatable((session) -> claimAndCommit(table(session), resource, token));
+				this.autoCommit.callRepeatable((session) -> {
+					// Only the connection of somebody else's transaction ignores
+					// auto-commit
+					if (!session.withConnection(Connection::getAutoCommit)) {
+						this.gaps.report(ForeignTransactions.surrounds(resource));
+					}
+					return claimAndCommit(table(session), resource, token);
+				});
 			}
 		}
 		catch (DataAccessException ex) {

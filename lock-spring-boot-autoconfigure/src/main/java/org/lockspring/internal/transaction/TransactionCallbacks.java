@@ -69,6 +69,10 @@ public final class TransactionCallbacks implements TransactionSynchronization, P
 		return type.cast(this.states.computeIfAbsent(type, (absent) -> factory.get()));
 	}
 
+	boolean hasState(Class<?> type) {
+		return this.states.containsKey(type);
+	}
+
 	/** Register a callback with the highest precedence. */
 	public void registerFirst(TransactionSynchronization callback) {
 		this.firstCallbacks = register(callback, this.firstCallbacks, CallbackGroup.First::new);

@@ -125,6 +125,15 @@ public final class TransactionState implements TransactionSynchronization, Prior
 		return state != null && state.phase != Phase.OPEN;
 	}
 
+	/**
+	 * Return whether the thread has a transaction whose end the library will learn of.
+	 */
+	public static boolean isFollowed() {
+		return innermost() != null || TransactionCallbacks.current()
+			.filter((callbacks) -> callbacks.hasState(TransactionState.class))
+			.isPresent();
+	}
+
 	/** Return whether the thread has an open transaction that is not read-only. */
 	public static boolean canWrite() {
 		return isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
