@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 import javax.sql.DataSource;
 
@@ -16,14 +17,22 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.Gap;
+import org.lockspring.internal.GapListener;
 import org.lockspring.sql.LockTables;
+
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -37,11 +46,19 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	private static final Call UNDECLARED = new Call(ClassUtils.getMethod(Section.class, "run", List.class),
 			Section.class);
 
+	static final String MANAGER_REMEDY = "Declare a JdbcTransactionManager or JpaTransactionManager bean for the database: "
+			+ "Spring Boot configures none beside another manager. Mark it as @Primary, or name it in @Transactional";
+
+	private static final Pattern WITHOUT_JDBC = Pattern
+		.compile("org[.]springframework[.](kafka|amqp|jms|batch|data[.](mongodb|neo4j|couchbase))[.]");
+
 	private final DataSource dataSource;
 
 	private final LockTables tables;
 
 	private final String purpose;
+
+	private final GapListener gaps;
 
 	private final SingletonSupplier<List<CallerContext>> contexts;
 
@@ -55,6 +72,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		this.tables = tables;
 		this.dataSource = dataSource;
 		this.purpose = purpose;
+		this.gaps = GapListener.of(beanFactory);
 		setBeanFactory(beanFactory);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.declarations = SingletonSupplier.of(() -> Optional
@@ -152,12 +170,34 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 				"it runs outside of transactions";
 			default -> attribute.isReadOnly() ? "a read-only transaction cannot write a row" : null;
 		};
+		String method = ClassUtils.getShortName(call.type()) + "#" + call.method().getName();
 		if (problem != null) {
-			throw new InvalidLockDefinitionException(
-					ClassUtils.getShortName(call.type()) + "#" + call.method().getName(),
-					this.purpose + ", but " + problem,
+			throw new InvalidLockDefinitionException(method, this.purpose + ", but " + problem,
 					"Declare a plain @Transactional, or move the lock to a method with one");
 		}
+		String unfit = describeUnfitManager(attribute, call);
+		if (unfit != null) {
+			this.gaps.report(new Gap(List.of(method), true, method,
+					this.purpose + ", but " + unfit + ", so that its calls fail", MANAGER_REMEDY));
+		}
+	}
+
+	/** Only a call can show whether an unknown manager begins a JDBC transaction. */
+	private @Nullable String describeUnfitManager(TransactionAttribute attribute, Call call) {
+		TransactionManager manager;
+		try {
+			manager = Objects.requireNonNull(determineTransactionManager(attribute, call.type()));
+		}
+		catch (NoSuchBeanDefinitionException ex) {
+			return "there is no transaction manager for it, or more than one";
+		}
+
+		boolean unfit = !(manager instanceof PlatformTransactionManager)
+				|| (manager instanceof AbstractPlatformTransactionManager known && !AopUtils.isAopProxy(known) && known
+					.getTransactionSynchronization() == AbstractPlatformTransactionManager.SYNCHRONIZATION_NEVER)
+				|| WITHOUT_JDBC.matcher(manager.getClass().getName()).lookingAt();
+		return unfit ? "its " + ClassUtils.getShortName(manager.getClass())
+				+ " begins no JDBC transaction that the library can join" : null;
 	}
 
 }

@@ -310,6 +310,11 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 
 		/** Add the run, unless another one has done the work. */
 		List<FencingToken> begin() {
+			if (!TransactionSynchronizationManager.isSynchronizationActive()) {
+				throw new InvalidLockDefinitionException("Lock " + LockRequest.describe(this.run.key()),
+						"its transaction manager has begun no JDBC transaction that could remember that its work is done",
+						DeclaredTransactions.MANAGER_REMEDY);
+			}
 			if (!OpenTransaction.canWrite(JdbcRunStore.this.dataSource)) {
 				throw new InvalidLockDefinitionException("Lock " + LockRequest
 					.describe(this.run.key()), "the transaction '"
