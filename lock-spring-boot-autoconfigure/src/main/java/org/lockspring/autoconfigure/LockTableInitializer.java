@@ -15,10 +15,10 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-
 import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResolver;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.core.io.ByteArrayResource;
@@ -119,6 +119,7 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 		}
 		try {
 			super.runScripts(new Scripts(renamed).separator(scripts.getSeparator()).encoding(StandardCharsets.UTF_8));
+			this.tables.created(this.table);
 		}
 		catch (ScriptStatementFailedException ex) {
 			if (!scripts.isContinueOnError()) {

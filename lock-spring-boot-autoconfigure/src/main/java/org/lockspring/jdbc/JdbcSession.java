@@ -113,6 +113,20 @@ final class JdbcSession implements TransactionSession {
 		return withConnection((connection) -> Location.of(connection, dialect()));
 	}
 
+	/**
+	 * Name the database of a failed statement, because a data source can have several.
+	 */
+	private String describeLocation() {
+		try {
+			// Not with this session's template, which would describe its own failure
+			return Objects.requireNonNull(new JdbcTemplate(this.dataSource)
+				.execute((Connection connection) -> Location.of(connection, dialect()).toString()));
+		}
+		catch (DataAccessException ex) {
+			return "";
+		}
+	}
+
 	SqlDialect dialect() {
 		return this.database.dialect();
 	}
@@ -243,10 +257,10 @@ final class JdbcSession implements TransactionSession {
 			case CONFLICT ->
 				(usual instanceof ConcurrencyFailureException) ? usual : new CannotAcquireLockException(message, ex);
 			case DUPLICATE_KEY -> new DuplicateKeyException(message, ex);
-			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error);
+			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error, describeLocation());
 			case OUT_OF_RANGE -> new DataIntegrityViolationException(message, ex);
-			case ABORTED, OTHER ->
-				(usual instanceof BadSqlGrammarException) ? new UnusableTableException(task, sql, ex, error) : usual;
+			case ABORTED, OTHER -> (usual instanceof BadSqlGrammarException)
+					? new UnusableTableException(task, sql, ex, error, describeLocation()) : usual;
 		};
 	}
 

@@ -6,6 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
+
 import org.springframework.jdbc.BadSqlGrammarException;
 
 /** A table of the library is missing, forbidden, or has other columns. */
@@ -13,9 +14,12 @@ final class UnusableTableException extends BadSqlGrammarException {
 
 	private final SqlError error;
 
-	UnusableTableException(String task, @Nullable String sql, SQLException cause, SqlError error) {
+	private final String location;
+
+	UnusableTableException(String task, @Nullable String sql, SQLException cause, SqlError error, String location) {
 		super(task, String.valueOf(sql), cause);
 		this.error = error;
+		this.location = location;
 	}
 
 	boolean isMissing() {
@@ -29,7 +33,7 @@ final class UnusableTableException extends BadSqlGrammarException {
 
 	/** Return what the operator can do about it. */
 	String remedy(TableKind table, SqlDatabase database) {
-		return switch (this.error) {
+		return (this.location.isEmpty() ? "" : "The database is " + this.location + ". ") + switch (this.error) {
 			case MISSING_TABLE -> table.creationRemedy(database);
 			case DENIED -> "Grant SELECT, INSERT, UPDATE and DELETE on the table %s to the database's user"
 				.formatted(table.name(database.tables()));

@@ -2,6 +2,7 @@ package org.lockspring.sql;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -9,6 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -31,6 +33,8 @@ public final class LockTables implements AopInfrastructureBean {
 	private final Map<List<String>, SqlDatabase> databases = new ConcurrentHashMap<>();
 
 	private final Map<String, String> creationFailures = new ConcurrentHashMap<>();
+
+	private final Set<String> created = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Create the names.
@@ -72,6 +76,18 @@ public final class LockTables implements AopInfrastructureBean {
 	 */
 	public void creationFailed(String table, String reason) {
 		this.creationFailures.put(table, reason);
+	}
+
+	/**
+	 * Note that the script of a table has run, so that no message advises running it.
+	 * @param table {@code lock}, {@code fence} or {@code run}
+	 */
+	public void created(String table) {
+		this.created.add(table);
+	}
+
+	boolean isCreated(String table) {
+		return this.created.contains(table);
 	}
 
 	@Nullable String creationFailure(String table) {

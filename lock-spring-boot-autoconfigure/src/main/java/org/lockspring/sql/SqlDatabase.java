@@ -11,6 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
+
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.core.io.Resource;
 import org.springframework.util.function.ThrowingSupplier;
@@ -75,6 +76,10 @@ public final class SqlDatabase {
 	 * @return a sentence that ends with the statement that creates it
 	 */
 	public String creationRemedy(String table, String property) {
+		if (this.tables.isCreated(table)) {
+			return "The library creates it only at startup, and only in the default database and schema. Run: "
+					+ createStatement(table);
+		}
 		String failure = this.tables.creationFailure(table);
 		return ((failure != null)
 				? "The database has refused to create it (" + failure + "). Let a user with the privilege CREATE run: "
