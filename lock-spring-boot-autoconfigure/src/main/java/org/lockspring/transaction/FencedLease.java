@@ -44,7 +44,7 @@ final class FencedLease implements TransactionSynchronization {
 
 	private @Nullable RuntimeException refusal;
 
-	private Runnable lastCheck = () -> {
+	private Runnable addedCheck = () -> {
 	};
 
 	private boolean completed;
@@ -87,7 +87,7 @@ final class FencedLease implements TransactionSynchronization {
 
 	/** Add a check whose exception rolls the transaction back. */
 	void checkAtCommit(Runnable check) {
-		this.lastCheck = check;
+		this.addedCheck = check;
 	}
 
 	boolean hasClaims() {
@@ -141,7 +141,6 @@ final class FencedLease implements TransactionSynchronization {
 			throw new LockLostException("Lock %s was lost or closed before the transaction committed; it is rolled back"
 				.formatted(LockRequest.describe(this.lease.key())));
 		}
-		this.lastCheck.run();
 		try {
 			this.claims.forEach(Claim::repeat);
 		}
@@ -180,6 +179,7 @@ final class FencedLease implements TransactionSynchronization {
 
 	@Override
 	public void beforeCommit(boolean readOnly) {
+		this.addedCheck.run();
 		if (this.refusal == null && this.claims.stream().anyMatch(Claim::isShared)) {
 			// These transactions wait for each other's commits, so a commit must not wait
 			// for a row

@@ -20,6 +20,7 @@ import org.lockspring.jdbc.FencedDataSource;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -62,7 +63,7 @@ class AutoCommitFencingTests {
 				.execute((status) -> jdbc.update("DELETE FROM item")));
 			locks.execute(REQUEST.withCaller("Stock#bare").withWaitTime(Duration.ofMinutes(1)),
 					(lease) -> jdbc.update("DELETE FROM item"));
-			assertThat(output).containsOnlyOnce("Stock#bare has mode = CORRECTNESS").doesNotContain("Stock#fenced");
+			assertThat(output).containsOnlyOnce("Stock#bare: it has mode = CORRECTNESS").doesNotContain("Stock#fenced");
 		});
 	}
 

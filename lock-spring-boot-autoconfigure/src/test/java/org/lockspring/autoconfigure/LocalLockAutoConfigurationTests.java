@@ -61,7 +61,7 @@ class LocalLockAutoConfigurationTests {
 		}
 		// With 'transaction', the method without @Transactional gets a transaction
 		assertThat(Instance.warnings(output)).hasSize(5)
-			.filteredOn((line) -> !line.contains("Accounts#count has mode = CORRECTNESS"))
+			.filteredOn((line) -> !line.contains("Accounts#count: it has mode = CORRECTNESS"))
 			.hasSize(3)
 			.allMatch((line) -> line.contains("lock.enabled is false"));
 	}

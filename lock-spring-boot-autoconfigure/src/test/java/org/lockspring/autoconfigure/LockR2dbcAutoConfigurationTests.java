@@ -19,6 +19,8 @@ import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.testing.UsesServer;
+import reactor.core.publisher.Mono;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -37,7 +39,6 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
-import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -79,6 +80,16 @@ class LockR2dbcAutoConfigurationTests {
 	void transactionManagerThatCannotBeFencedIsReported(CapturedOutput output) {
 		this.contextRunner.withUserConfiguration(Application.class, SpecialTransactionManager.class)
 			.run((context) -> assertThat(output).contains("Accounts#tokens", "'special' are not fenced"));
+	}
+
+	@Test
+	void onlyTransactionManagerMustBeFencedOrDeclaredIfMistakesFail() {
+		ApplicationContextRunner failing = this.contextRunner
+			.withUserConfiguration(Application.class, SpecialTransactionManager.class)
+			.withPropertyValues("lock.on-mistake=fail");
+		failing.run((context) -> assertThat(context).getFailure().hasMessageContaining("'special' are not fenced"));
+		failing.withPropertyValues("lock.intended.unprotected=special")
+			.run((context) -> assertThat(ReportedMistakes.of(context)).isEmpty());
 	}
 
 	@Test

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.testing.UsesServer;
@@ -64,7 +65,7 @@ class UnfitManagerTests {
 
 	static class Listener {
 
-		@DistributedLock(key = "event", once = "forever", onBusy = OnBusy.SKIP)
+		@DistributedLock(key = "event", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)
 		void receive(Runnable work) {
 			work.run();
 		}

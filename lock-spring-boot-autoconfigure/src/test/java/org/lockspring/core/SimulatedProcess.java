@@ -67,7 +67,7 @@ final class SimulatedProcess implements LockScheduler {
 		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
 				(lock) -> this.line = new WatchedLine(lock, rules, simulation, this), this, this);
 		this.sections = new Sections(new LockEngine(lines, this, SETTINGS, List.of(), (event) -> {
-		}, new UnusedTokens()));
+		}, new UnusedTokens(List::of)));
 	}
 
 	void add(SimulatedCaller caller) {

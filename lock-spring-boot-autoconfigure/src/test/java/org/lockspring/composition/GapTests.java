@@ -1,0 +1,216 @@
+package org.lockspring.composition;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+import javax.sql.DataSource;
+
+import jakarta.transaction.Status;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.UserTransaction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
+import org.lockspring.backend.Assumption;
+import org.lockspring.core.SenderLocks;
+import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.testing.UsesServer;
+import org.mockito.Mockito;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.jta.JtaTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.fail;
+
+/** What {@code lock.on-mistake=fail} does with the gaps that docs/guarantees.md lists. */
+@UsesServer("h2")
+class GapTests {
+
+	private static final String HEADER = "\"k\";token=\"1\"";
+
+	private final DataSource second = ThreadDataSources.database("fence");
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void unguardedTransactionIsRolledBackEachTime(boolean lockInside) {
+		withSecondDatabase().run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			Runnable call = lockInside ? () -> inSecondDatabase(context, () -> wallets.withoutTransaction(this::empty))
+					: () -> wallets.withoutTransaction(() -> inSecondDatabase(context, this::empty));
+			assertRefused(call, "no fencing guard watches");
+			assertRefused(call, "add 'Wallets#withoutTransaction' to lock.intended.unprotected");
+			assertThat(secondBalance()).isEqualTo(100);
+			assertThat(Wallets.reports(context)).filteredOn((report) -> report.contains("no fencing guard")).hasSize(1);
+		});
+	}
+
+	@Test
+	void fencedTransactionDoesNotExcuseAnUnguardedOne() {
+		withSecondDatabase().run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			assertRefused(() -> wallets.withoutTransaction(() -> {
+				wallets.inTransaction(() -> wallets.add(1));
+				inSecondDatabase(context, this::empty);
+			}), "no fencing guard watches");
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void guardOrDeclarationEndsTheReport(boolean guard) {
+		(guard ? withSecondGuard(withSecondDatabase())
+				: withSecondDatabase()
+					.withPropertyValues("lock.intended.unprotected=other, Wallets#withoutTransaction"))
+			.run((context) -> {
+				context.getBean(Wallets.class).withoutTransaction(() -> inSecondDatabase(context, this::empty));
+				assertThat(secondBalance()).isZero();
+				assertThat(Wallets.reports(context)).isEmpty();
+			});
+	}
+
+	@Test
+	void transactionThatReadsItsTokenMayFenceByHand() {
+		withSecondDatabase().run((context) -> {
+			context.getBean(Wallets.class)
+				.withoutTransaction(() -> inSecondDatabase(context, () -> new JdbcTemplate(this.second)
+					.update("UPDATE wallet SET balance = 0 WHERE 0 < ?", CurrentLock.fencingToken().value())));
+			assertThat(secondBalance()).isZero();
+			assertSuspected(context, "no fencing guard watches");
+		});
+	}
+
+	@Test
+	void applicationWithoutAGuardMayFenceByHand() {
+		failing("memory").withPropertyValues("lock.fencing.jdbc.enabled=false").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			wallets.inTransaction(() -> wallets.add(1));
+			assertSuspected(context, "nothing checks their fencing tokens");
+		});
+	}
+
+	@Test
+	void unfencedPrimaryDatabaseFailsOnlyItsOwnTransactions() {
+		withSecondGuard(withSecondDatabase()).withPropertyValues("lock.tables.initialize=never").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			wallets.withoutTransaction(() -> inSecondDatabase(context, this::empty));
+			assertSuspected(context, "The primary database is not fenced");
+			assertRefused(() -> wallets.inTransaction(() -> wallets.add(1)), "no fencing guard watches");
+			assertThat(wallets.balance()).isEqualTo(100);
+		});
+	}
+
+	@Test
+	void uncheckedSenderIsRefusedUntilTheTableExists() {
+		failing("transaction").withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
+			.withPropertyValues("lock.fencing.jdbc.initialize-schema=never")
+			.run((context) -> {
+				Supplier<String> receive = () -> context.getBean(SenderLocks.class)
+					.execute(HEADER, "k", LockLease::key);
+				assertRefused(() -> fail(receive.get()), "tokens of senders are not checked");
+				String report = Wallets.reports(context).get(0);
+				context.getBean(JdbcTemplate.class)
+					.execute(report.substring(report.indexOf("CREATE TABLE"), report.lastIndexOf(')') + 1));
+				assertThat(receive.get()).isEqualTo("k");
+			});
+	}
+
+	@Test
+	void lockInsideAReadOnlyTransactionIsRefused() {
+		withSecondGuard(failing("memory")).run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			assertRefused(() -> wallets.reading(() -> {
+				wallets.withoutTransaction(() -> fail("It ran"));
+				return null;
+			}), "is not claimed in the primary database");
+			wallets.withoutTransaction(() -> assertThat(wallets.reading(wallets::balance)).isEqualTo(100));
+		});
+	}
+
+	@Test
+	void jtaTransactionIsRolledBack() throws SystemException {
+		UserTransaction coordinator = Mockito.mock();
+		Mockito.when(coordinator.getStatus()).thenReturn(Status.STATUS_NO_TRANSACTION, Status.STATUS_ACTIVE);
+		failing("memory").withBean(JtaTransactionManager.class, () -> new JtaTransactionManager(coordinator))
+			.run((context) -> {
+				Wallets wallets = context.getBean(Wallets.class);
+				assertRefused(() -> wallets.inTransaction(() -> wallets.add(1)), "JTA");
+				Mockito.verify(coordinator).rollback();
+			});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void writeInAutoCommitModeOrOnAnotherThreadIsSuspected(boolean otherThread) {
+		failing("memory").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			Runnable transaction = () -> context.getBean(TransactionTemplate.class)
+				.executeWithoutResult((status) -> wallets.add(1));
+			wallets.withoutTransaction(
+					otherThread ? () -> CompletableFuture.runAsync(transaction).join() : () -> wallets.add(1));
+			assertSuspected(context, "no fenced transaction");
+		});
+	}
+
+	@Test
+	void separateTransactionUnderARowLockIsSuspected() {
+		failing("transaction").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			TransactionTemplate separate = context.getBean(TransactionTemplate.class);
+			separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+			wallets.inTransaction(() -> separate.executeWithoutResult((status) -> wallets.add(1)));
+			assertSuspected(context, "is separate from");
+		});
+	}
+
+	private static void assertRefused(Runnable call, String text) {
+		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(call::run)
+			.withMessageContaining(text);
+	}
+
+	private static void assertSuspected(BeanFactory context, String text) {
+		assertThat(LockMistakes.of(context).list())
+			.allMatch((report) -> report.finding() == Assumption.Finding.UNCHECKED)
+			.anyMatch((report) -> report.statement().contains(text));
+	}
+
+	private static void inSecondDatabase(BeanFactory context, Runnable work) {
+		context.getBean("second", TransactionTemplate.class).executeWithoutResult((status) -> work.run());
+	}
+
+	private void empty() {
+		new JdbcTemplate(this.second).update("UPDATE wallet SET balance = 0");
+	}
+
+	private int secondBalance() {
+		return new JdbcTemplate(this.second).queryForObject("SELECT balance FROM wallet", Integer.class);
+	}
+
+	private ApplicationContextRunner withSecondDatabase() {
+		return failing("memory").withBean("second", TransactionTemplate.class,
+				() -> new TransactionTemplate(new DataSourceTransactionManager(this.second)));
+	}
+
+	private ApplicationContextRunner withSecondGuard(ApplicationContextRunner application) {
+		return application.withBean(JdbcFencingGuard.class, () -> new JdbcFencingGuard(this.second, "memory",
+				Duration.ofMinutes(1), JdbcFencingGuard.DEFAULT_RETENTION));
+	}
+
+	private static ApplicationContextRunner failing(String backend) {
+		return Wallets.application(backend).withPropertyValues("lock.on-mistake=fail");
+	}
+
+}
