@@ -6,11 +6,14 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.lockspring.LockLease;
 import org.lockspring.internal.GapListener;
+import org.lockspring.internal.jdbc.ReplicaReads;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -26,7 +29,7 @@ import org.springframework.util.ReflectionUtils;
  * {@code UPDATE}, {@code DELETE}, {@code MERGE} and {@code REPLACE}, and each batch with
  * one, runs in a fenced transaction on its own connection. Queries, DDL and procedure
  * calls are not fenced. A write in a transaction that no fenced manager has begun is
- * reported as a mistake.
+ * reported as a mistake, and so is an auto-commit query on a replica.
  *
  * @since 0.1.0
  */
@@ -35,6 +38,9 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	private final Consumer<ConfigurableTransactionManager> fence;
 
 	private GapListener gaps = GapListener.logging();
+
+	private BiConsumer<LockLease, Connection> reads = (lease, connection) -> {
+	};
 
 	/**
 	 * Create a wrapper.
@@ -49,6 +55,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.gaps = GapListener.of(beanFactory);
+		this.reads = new ReplicaReads(beanFactory)::check;
 	}
 
 	@Override
@@ -73,8 +80,10 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 			}
 			Object result = AopUtils.invokeJoinpointUsingReflection(connection, method, args);
 			return !(result instanceof Statement statement) ? result
-					: proxy(method.getReturnType(), new FencedStatement(statement, (Connection) proxy, args,
-							new StatementTransaction(getWrappedObject(), connection, this.fence), this.gaps));
+					: proxy(method.getReturnType(),
+							new FencedStatement(statement, (Connection) proxy, args,
+									new StatementTransaction(getWrappedObject(), connection, this.fence), this.gaps,
+									(lease) -> this.reads.accept(lease, connection)));
 		});
 	}
 

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.Statement;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
@@ -32,15 +33,19 @@ final class FencedStatement implements InvocationHandler {
 
 	private final GapListener gaps;
 
+	private final Consumer<LockLease> readCheck;
+
 	private boolean batchWrites;
 
 	FencedStatement(Statement target, Connection connection, Object @Nullable [] creation,
-			StatementTransaction transaction, GapListener gaps) {
-		this.gaps = gaps;
+			StatementTransaction transaction, GapListener gaps, Consumer<LockLease> readCheck) {
+
 		this.target = target;
 		this.connection = connection;
 		this.prepared = sql(creation, "");
 		this.transaction = transaction;
+		this.gaps = gaps;
+		this.readCheck = readCheck;
 	}
 
 	Statement target() {
@@ -68,6 +73,9 @@ final class FencedStatement implements InvocationHandler {
 			if (!TransactionState.isFollowed()) {
 				this.gaps.report(ForeignTransactions.writesUnder(lease));
 			}
+		}
+		else if (lease != null && this.connection.getAutoCommit()) {
+			this.readCheck.accept(lease);
 		}
 		return name.equals("getConnection") ? this.connection : call.run();
 	}

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 
 import javax.sql.DataSource;
 
@@ -64,21 +65,35 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 	 */
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
-		reading(transaction).filter(this::isOnReplica)
-			.ifPresent((reading) -> this.gaps.report(TransactionGaps.of(reading.lease(), true,
-					"it reads from a replica, which may lack the commit of the last holder, so that work can be done twice",
-					"Read from the primary database: make the locked method @Transactional, and let this transaction join it")));
+		reading(transaction).ifPresent((reading) -> check(reading.lease(),
+				() -> reading.isRoutedToReplica() || this.servers.isReplica(reading.holder().getConnection())));
 	}
 
-	private boolean isOnReplica(Reading reading) {
-		try {
-			return reading.isRoutedToReplica() || this.servers.isReplica(reading.holder().getConnection());
+	/** Check the connection of an auto-commit statement. */
+	public void check(LockLease lease, Connection connection) {
+		if (!isIntended(lease)) {
+			check(lease, () -> this.servers.isReplica(connection));
 		}
-		catch (SQLException | RuntimeException ex) {
+	}
+
+	private void check(LockLease lease, Callable<Boolean> onReplica) {
+		try {
+			if (!onReplica.call()) {
+				return;
+			}
+		}
+		catch (Exception ex) {
 			// The transaction may have failed, or never have needed a database
 			logger.debug("It is not known whether a transaction has read from a replica", ex);
-			return false;
+			return;
 		}
+		this.gaps.report(TransactionGaps.of(lease, true,
+				"it reads from a replica, which may lack the commit of the last holder, so that work can be done twice",
+				"Read from the primary database: make the locked method @Transactional, and let this read join it"));
+	}
+
+	private boolean isIntended(LockLease lease) {
+		return this.gaps.isIntended(TransactionGaps.names(lease));
 	}
 
 	private Optional<Reading> reading(TransactionExecution transaction) {
@@ -91,8 +106,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 		ConnectionHolder holder = jdbc.getConnectionHolder();
 		return CurrentLock.leases()
 			.stream()
-			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS
-					&& !this.gaps.isIntended(TransactionGaps.names(lease)))
+			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS && !isIntended(lease))
 			.findFirst()
 			.map((lease) -> new Reading(lease, holder, lazyProxyOf(holder),
 					status.isNewSynchronization() && status.getSuspendedResources() == null));
