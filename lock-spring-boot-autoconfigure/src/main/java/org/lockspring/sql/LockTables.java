@@ -108,8 +108,8 @@ public final class LockTables implements AopInfrastructureBean {
 
 	private SqlDialect dialect(String product, String version) {
 		// MySQL's drivers report MariaDB only in the version
-		Stream<SqlDialect> builtIn = Stream.of(new PostgreSqlDialect(), new MariaDbDialect(version), new MySqlDialect(),
-				new H2Dialect(), new OracleDialect(), new SqlServerDialect());
+		Stream<SqlDialect> builtIn = Stream.of(new PostgreSqlDialect(), new MariaDbDialect(version),
+				new MySqlDialect(version), new H2Dialect(), new OracleDialect(), new SqlServerDialect());
 		return Stream.concat(this.dialects.stream(), builtIn)
 			.filter((dialect) -> dialect.supports(product))
 			.findFirst()

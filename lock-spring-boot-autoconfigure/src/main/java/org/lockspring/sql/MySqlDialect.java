@@ -3,12 +3,19 @@ package org.lockspring.sql;
 import java.util.List;
 import java.util.Locale;
 
-/** MySQL. Version 5.7 ignores the comments with NOWAIT. */
+/** One version of MySQL, or of a server that speaks its protocol. */
 final class MySqlDialect extends InnoDbDialect {
 
 	private static final int TRANSACTION_IN_PROGRESS = 1568;
 
 	private static final long DEFAULT_WAIT_TIMEOUT = 28_800;
+
+	private final String noWait;
+
+	MySqlDialect(String version) {
+		// 5.7 ignores the comment, and proxies claim to be 5.x. Druid's wall refuses it
+		this.noWait = version.startsWith("5.") ? " /*!80001 NOWAIT */" : " NOWAIT";
+	}
 
 	@Override
 	public boolean supports(String product) {
@@ -42,7 +49,7 @@ final class MySqlDialect extends InnoDbDialect {
 	@Override
 	public String limitWait(String sql, boolean brief) {
 		return sql.replace("{name}", "COALESCE((SELECT name FROM (SELECT name FROM lock_entry "
-				+ "WHERE name = :name LIMIT 1 FOR UPDATE /*!80001 NOWAIT */) AS locked), :name)");
+				+ "WHERE name = :name LIMIT 1 FOR UPDATE" + this.noWait + ") AS locked), :name)");
 	}
 
 	@Override
@@ -54,7 +61,7 @@ final class MySqlDialect extends InnoDbDialect {
 		boolean waits = !row.waitTime().isZero();
 		String select = text(statement).replace("SELECT",
 				"SELECT /*+ MAX_EXECUTION_TIME(" + (waits ? "{millis}" : longestWait().toMillis()) + ") */");
-		return session.query(waits ? select : select + " /*!80001 NOWAIT */", row.parameters());
+		return session.query(waits ? select : select + this.noWait, row.parameters());
 	}
 
 	@Override
