@@ -323,7 +323,7 @@ class ArchitectureTests {
 		layers = layers.whereLayer(STATE).mayOnlyAccessLayers("root", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers("sql", STATE, "root", "internal");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
-		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing");
+		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing", "internal");
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
 				.mayOnlyAccessLayers("backend", "sql", STATE, DATA_SOURCES, "root", "fencing", "internal");

@@ -33,6 +33,7 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 
 	void require() {
 		this.session.query("{fence_select}", Map.of("resource", new SqlKey("?")));
+		this.session.verifyServer();
 	}
 
 	/**
@@ -69,6 +70,7 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 	 * @param autoCommit whether each statement is a transaction
 	 */
 	void claim(FenceClaim claim, boolean autoCommit) {
+		this.session.verifyServer();
 		Map<String, ?> row = row(claim);
 		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty() ? insertAndUpdate(row, autoCommit)
 				: this.session.update("{fence_upsert}", row) > 0;

@@ -237,7 +237,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	 * database does not answer
 	 */
 	public void requireTable() {
-		call(() -> this.table.obtain().session().query("SELECT name FROM lock_run WHERE 1 = 0"));
+		call(() -> this.table.obtain().session().require("SELECT name FROM lock_run WHERE 1 = 0"));
 	}
 
 	private void use(LockRun run) {

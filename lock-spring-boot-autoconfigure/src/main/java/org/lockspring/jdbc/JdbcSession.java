@@ -109,6 +109,23 @@ final class JdbcSession implements TransactionSession {
 		return this.database;
 	}
 
+	/** Return the URL of the connection, which may contain credentials. */
+	String url() {
+		return withConnection((connection) -> String.valueOf(connection.getMetaData().getURL()));
+	}
+
+	/** Called before a lock relies on the server, since a router can have several. */
+	void verifyServer() {
+		this.database.verify(url(), this);
+	}
+
+	/** Check a table with a query, and then its server. */
+	boolean require(String query) {
+		query(query);
+		verifyServer();
+		return true;
+	}
+
 	Location location() {
 		return withConnection((connection) -> Location.of(connection, dialect()));
 	}

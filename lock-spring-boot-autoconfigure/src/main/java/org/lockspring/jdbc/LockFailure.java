@@ -9,6 +9,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
+
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
@@ -23,7 +24,8 @@ final class LockFailure {
 	/** There was no connection on which to send a statement. */
 	static final String NOT_CONNECTED = "08001";
 
-	private static final String LOGIN = "28";
+	/** The state and code of a refused login. SQL Server and Oracle have their own. */
+	private static final Pattern LOGIN = Pattern.compile("28.*|S0001 18456|72000 1017");
 
 	static final String OUT_OF_RANGE = "22003";
 
@@ -84,7 +86,7 @@ final class LockFailure {
 				.formatted(table, Long.MAX_VALUE);
 		}
 		for (Throwable cause = error; cause != null; cause = cause.getCause()) {
-			if (state(cause).startsWith(LOGIN)) {
+			if (cause instanceof SQLException sql && LOGIN.matcher(state(sql) + " " + sql.getErrorCode()).matches()) {
 				remedy = "Set spring.datasource.username and .password";
 			}
 		}

@@ -141,6 +141,7 @@ final class LockTable {
 	}
 
 	private Answer acquire(JdbcSession session, LockAttempt attempt, String predecessor) {
+		session.verifyServer();
 		if (this.paths != null) {
 			this.paths.locate(attempt, session);
 		}
@@ -258,7 +259,7 @@ final class LockTable {
 	}
 
 	void require() {
-		call("Locks cannot be used", (session) -> session.query("SELECT token FROM lock_entry WHERE 1 = 0"));
+		call("Locks cannot be used", (session) -> session.require("SELECT token FROM lock_entry WHERE 1 = 0"));
 	}
 
 	AutoCommitDataSource database() {

@@ -32,7 +32,7 @@ final class OwnerColumn {
 	}
 
 	int width(JdbcSession session) {
-		String url = session.withConnection((connection) -> String.valueOf(connection.getMetaData().getURL()));
+		String url = session.url();
 		Integer known = this.widths.get(url);
 		if (known != null) {
 			return known;

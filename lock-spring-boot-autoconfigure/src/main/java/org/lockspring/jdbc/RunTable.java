@@ -140,6 +140,7 @@ record RunTable(JdbcSession session) {
 	}
 
 	private @Nullable LockRun add(Map<String, ?> row) {
+		this.session.verifyServer();
 		if (this.session.insertUnlessPresent("{run_insert}", row)) {
 			return null;
 		}
@@ -177,6 +178,11 @@ record RunTable(JdbcSession session) {
 	}
 
 	List<LockRun> latest(String prefix, int limit) {
+		if (limit == 0) {
+			// Checks the table, but waits for no row
+			this.session.require(SELECT + "1 = 0");
+			return List.of();
+		}
 		Map<String, Object> range = SqlKey.range(prefix);
 		range.put("rows", Math.max(1, limit));
 		return this.session.query(prefix.endsWith("}") ? LATEST_OF_NAME : LATEST, range)
@@ -201,9 +207,7 @@ record RunTable(JdbcSession session) {
 	}
 
 	@Nullable String firstName(String from) {
-		return this.session
-			.query("SELECT name FROM lock_run WHERE name >= :first ORDER BY name {limit}",
-					Map.of("first", new SqlKey(from), "rows", 1))
+		return this.session.query("{run_select_name}", Map.of("first", new SqlKey(from), "rows", 1))
 			.stream()
 			.map((row) -> row.text(0))
 			.findFirst()

@@ -50,6 +50,7 @@ final class FenceRow {
 
 	/** Claim, as a part of the connection's transaction if one is open. */
 	Mono<Void> claim(Occasion occasion) {
+		this.session.database().verify("r2dbc", null);
 		if (this.session.has(SqlTrait.LOCKS_GAPS)) {
 			return explained(lockAndUpdate(occasion));
 		}

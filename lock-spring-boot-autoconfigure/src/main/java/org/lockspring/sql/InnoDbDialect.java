@@ -97,6 +97,12 @@ abstract class InnoDbDialect extends SqlDialect {
 				"innodb_flush_log_at_trx_commit " + flush, "SET GLOBAL innodb_flush_log_at_trx_commit = 1");
 	}
 
+	@Override
+	List<Doubt> doubts(SqlSession session) {
+		return Lookalike.doubts(session.query("SHOW VARIABLES WHERE Variable_name IN ('version', 'version_comment', "
+				+ "'tidb_txn_mode', 'wsrep_on', 'group_replication_single_primary_mode')"));
+	}
+
 	/**
 	 * Return the value of a system variable; empty if the server has no such variable.
 	 */

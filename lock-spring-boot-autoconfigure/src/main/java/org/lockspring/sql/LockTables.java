@@ -10,8 +10,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.Gap;
+import org.lockspring.internal.GapListener;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 
 /**
  * Where the library's tables are, and which dialects it knows. All instances of an
@@ -19,7 +23,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * @since 0.1.0
  */
-public final class LockTables implements AopInfrastructureBean {
+public final class LockTables implements BeanFactoryAware, AopInfrastructureBean {
 
 	/** The tables {@code lock_entry}, {@code lock_fence} and {@code lock_run}. */
 	public static final LockTables DEFAULT = new LockTables(null, "lock_", List.of());
@@ -36,6 +40,8 @@ public final class LockTables implements AopInfrastructureBean {
 
 	private final Set<String> created = ConcurrentHashMap.newKeySet();
 
+	private volatile GapListener gaps = GapListener.logging();
+
 	/**
 	 * Create the names.
 	 * @param schema the schema; {@code null} or empty for that of the connection
@@ -49,6 +55,15 @@ public final class LockTables implements AopInfrastructureBean {
 		this.qualifier = ((schema == null || schema.isEmpty()) ? "" : identifier("schema", schema, 63, "locks") + ".")
 				+ identifier("prefix", prefix, 58, "app_lock_");
 		this.dialects = List.copyOf(dialects);
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.gaps = GapListener.of(beanFactory);
+	}
+
+	void report(Gap gap) {
+		this.gaps.report(gap);
 	}
 
 	private static String identifier(String property, String value, int length, String example) {
@@ -103,7 +118,7 @@ public final class LockTables implements AopInfrastructureBean {
 	 */
 	public SqlDatabase in(String product, String version) {
 		return this.databases.computeIfAbsent(List.of(product, version),
-				(key) -> new SqlDatabase(dialect(product, version), this));
+				(key) -> new SqlDatabase(dialect(product, version), version, this));
 	}
 
 	private SqlDialect dialect(String product, String version) {

@@ -1,6 +1,7 @@
 package org.lockspring.sql;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -85,6 +86,23 @@ final class OracleDialect extends SqlDialect {
 		return (statement == SqlText.ROW_SELECT)
 				? session.query(text(statement) + (row.waitTime().isZero() ? " NOWAIT" : " WAIT 1"), row.parameters())
 				: super.lock(session, statement, row);
+	}
+
+	@Override
+	List<Doubt> doubts(SqlSession session) {
+		SqlRow found = session.query("""
+				SELECT d.value, s.value FROM nls_database_parameters d, nls_session_parameters s
+				WHERE d.parameter = 'NLS_CHARACTERSET' AND s.parameter = 'NLS_COMP'""").get(0);
+		List<Doubt> doubts = new ArrayList<>();
+		if (!found.text(0).contains("UTF")) {
+			doubts.add(Doubt.keysCollide("ascii-keys", "its character set " + found.text(0) + " is not Unicode",
+					"Use only ASCII in keys, or a database with AL32UTF8"));
+		}
+		if (!found.text(1).equalsIgnoreCase("BINARY")) {
+			doubts.add(Doubt.keysCollide("nls-comp", "NLS_COMP is " + found.text(1),
+					"Set spring.datasource.hikari.connection-init-sql=ALTER SESSION SET NLS_COMP=BINARY"));
+		}
+		return doubts;
 	}
 
 	/** WAIT counts whole seconds. */

@@ -149,6 +149,12 @@ final class PostgreSqlDialect extends SqlDialect {
 		};
 	}
 
+	@Override
+	List<Doubt> doubts(SqlSession session) {
+		return Lookalike.doubts(session.query(
+				"SELECT 'version', version() UNION ALL SELECT 'extension', CAST(extname AS TEXT) FROM pg_extension"));
+	}
+
 	private static String value(SqlSession session, String name) {
 		return session.query("SELECT setting FROM pg_settings WHERE name = :name", Map.of("name", name)).get(0).text(0);
 	}

@@ -36,7 +36,10 @@ public final class SqlDatabase {
 	/** No statement contains a value, so there are only a few dozen. */
 	private final Map<String, Prepared> prepared = new ConcurrentHashMap<>();
 
-	SqlDatabase(SqlDialect dialect, LockTables tables) {
+	private final ServerCheck check;
+
+	SqlDatabase(SqlDialect dialect, String version, LockTables tables) {
+		this.check = new ServerCheck(dialect, version, tables::report);
 		this.dialect = dialect;
 		this.tables = tables;
 	}
@@ -55,6 +58,16 @@ public final class SqlDatabase {
 	 */
 	public LockTables tables() {
 		return this.tables;
+	}
+
+	/**
+	 * Warn if a server only shares the protocol of the dialect, or lacks a setting that
+	 * the dialect needs. Asks each server once, and throws no exception.
+	 * @param url identifies the server, and is never shown
+	 * @param session a session on it; {@code null} to judge only by its version
+	 */
+	public void verify(String url, @Nullable SqlSession session) {
+		this.check.run(url, session);
 	}
 
 	/**

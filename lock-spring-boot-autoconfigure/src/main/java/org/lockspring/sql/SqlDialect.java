@@ -201,4 +201,9 @@ public abstract class SqlDialect implements AopInfrastructureBean {
 		return SqlSetting.Finding.UNKNOWN;
 	}
 
+	/** Ask a server whether it fits this dialect. Must not take a snapshot in InnoDB. */
+	List<Doubt> doubts(SqlSession session) {
+		return List.of();
+	}
+
 }

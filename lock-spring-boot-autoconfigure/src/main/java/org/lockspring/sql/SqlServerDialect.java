@@ -1,6 +1,8 @@
 package org.lockspring.sql;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Microsoft SQL Server 2016 and later. It has never run on a server. No statement uses
@@ -13,6 +15,14 @@ final class SqlServerDialect extends SqlDialect {
 
 	/** No key contains a control character. */
 	private static final char LAST_SPACE = 0x1F;
+
+	/** Bits of {@code @@OPTIONS}. */
+	private static final int NOCOUNT = 512;
+
+	private static final int XACT_ABORT = 16_384;
+
+	/** No legacy code page has all of these characters. */
+	private static final String UNICODE = "\u0101\u0905\u9501";
 
 	@Override
 	public boolean supports(String product) {
@@ -35,6 +45,8 @@ final class SqlServerDialect extends SqlDialect {
 			// HOLDLOCK would also lock the gap in which a row is missing
 			case ROW_SELECT -> "SELECT token, {now} FROM lock_entry WITH (UPDLOCK, ROWLOCK) WHERE name = :name";
 			case FENCE_SELECT_NEWEST -> text(SqlText.FENCE_SELECT).replace("WHERE", "WITH (UPDLOCK, ROWLOCK) WHERE");
+			// Without READ_COMMITTED_SNAPSHOT, a plain query waits for a running job
+			case RUN_SELECT_NAME -> super.text(text).replace("WHERE", "WITH (READUNCOMMITTED) WHERE");
 			default -> super.text(text);
 		};
 	}
@@ -71,6 +83,26 @@ final class SqlServerDialect extends SqlDialect {
 	@Override
 	public boolean hasRolledBack(SqlSession session, SqlError error, int code) {
 		return error == SqlError.CONFLICT || session.query("SELECT @@TRANCOUNT").get(0).number(0) == 0;
+	}
+
+	@Override
+	List<Doubt> doubts(SqlSession session) {
+		SqlRow found = session.query("SELECT @@OPTIONS, CAST(:text AS NVARCHAR(10))", Map.of("text", UNICODE)).get(0);
+		List<Doubt> doubts = new ArrayList<>();
+		if ((found.number(0) & NOCOUNT) != 0) {
+			doubts.add(new Doubt("nocount", "NOCOUNT is on, so the library takes its own writes for refused ones",
+					"Add SET NOCOUNT OFF to spring.datasource.hikari.connection-init-sql"));
+		}
+		if ((found.number(0) & XACT_ABORT) != 0) {
+			doubts.add(new Doubt("xact-abort",
+					"XACT_ABORT is on, so a busy lock or an existing row rolls back the caller's transaction",
+					"Add SET XACT_ABORT OFF to spring.datasource.hikari.connection-init-sql"));
+		}
+		if (!found.text(1).equals(UNICODE)) {
+			doubts.add(Doubt.keysCollide("ascii-keys", "its driver does not send Unicode",
+					"Use only ASCII in keys, or remove sendStringParametersAsUnicode=false from the URL"));
+		}
+		return doubts;
 	}
 
 	/** A hint cannot wait briefly. The library repeats the statement instead. */

@@ -172,7 +172,13 @@ public enum SqlText {
 	CURRENT_SCHEMA(""),
 
 	/** Returns a row if the server is a read replica. Optional. */
-	IS_REPLICA("");
+	IS_REPLICA(""),
+
+	/**
+	 * Returns the first name of a run from {@code :first} on. It runs at startup, so it
+	 * should not wait for open transactions, and may see their rows.
+	 */
+	RUN_SELECT_NAME("SELECT name FROM lock_run WHERE name >= :first ORDER BY name {limit}");
 
 	private final String standard;
 

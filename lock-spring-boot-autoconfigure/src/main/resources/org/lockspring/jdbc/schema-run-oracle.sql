@@ -8,4 +8,4 @@ CREATE TABLE lock_run (
 	millis NUMBER(19) NOT NULL,
 	PRIMARY KEY (name, period),
 	UNIQUE (started_at, name, period)
-);
+) SEGMENT CREATION IMMEDIATE;

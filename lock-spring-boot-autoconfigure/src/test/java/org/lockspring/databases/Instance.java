@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Objects;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
@@ -11,6 +12,7 @@ import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.LongTtl;
+
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
@@ -41,7 +43,7 @@ final class Instance implements AutoCloseable {
 	 * @param pool its pool, which it closes
 	 * @param backend the backend for CORRECTNESS
 	 */
-	Instance(HikariDataSource pool, String backend) {
+	Instance(HikariDataSource pool, String backend, String... properties) {
 		this.pool = pool;
 		this.context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
 			.initializers((created) -> ((GenericApplicationContext) created).registerBean("database",
@@ -51,6 +53,7 @@ final class Instance implements AutoCloseable {
 					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
 					"lock.once.initialize-schema=always", "management.endpoints.web.exposure.include=locks",
 					"management.endpoint.locks.show-keys=always")
+			.properties(properties)
 			.run();
 	}
 
@@ -99,6 +102,15 @@ final class Instance implements AutoCloseable {
 	/** Return the callers that wait for a lock. */
 	List<LocalLock> waiters() {
 		return get(LockTemplate.class).locks().stream().filter((lock) -> lock.owner() == null).toList();
+	}
+
+	/** Return the mistakes, and those that are only suspected. */
+	List<String> reports() {
+		return LockMistakes.of(this.context)
+			.list()
+			.stream()
+			.map((mistake) -> mistake.statement() + ". " + mistake.remedy())
+			.toList();
 	}
 
 	int balance(int account) {

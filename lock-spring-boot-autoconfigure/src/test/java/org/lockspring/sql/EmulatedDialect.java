@@ -33,6 +33,7 @@ class EmulatedDialect extends SqlDialect {
 	/** Replace what H2 cannot parse in the mode Oracle. */
 	static String oracle(String sql) {
 		return sql.replace("SYS_EXTRACT_UTC(SYSTIMESTAMP)", UTC)
+			.replace(" SEGMENT CREATION IMMEDIATE", "")
 			.replace("NUMTODSINTERVAL({seconds}, 'SECOND')", "INTERVAL '{seconds}' SECOND")
 			// H2 drops the fraction
 			.replace("EXTRACT(SECOND FROM " + UTC + ") * 1000000",
@@ -44,6 +45,7 @@ class EmulatedDialect extends SqlDialect {
 		return sql.replace("SYSUTCDATETIME()", UTC)
 			.replace("DATEDIFF_BIG", "DATEDIFF")
 			.replace("@@TRANCOUNT", "1")
+			.replace(" WITH (READUNCOMMITTED)", "")
 			.replaceFirst("IF OBJECT_ID.*\n", "")
 			.replace(" COLLATE Latin1_General_100_BIN2", "")
 			.replaceFirst(" WITH \\(UPDLOCK, ROWLOCK(?:,( NOWAIT))?\\)(.*)", "$2 FOR UPDATE$1")
