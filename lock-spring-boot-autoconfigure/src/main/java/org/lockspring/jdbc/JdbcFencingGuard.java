@@ -310,9 +310,12 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 
 	@Override
 	public void checkCommits(String resource, FencingToken token) {
-		if (this.table.obtain().hasNewer(new FenceClaim(InnerCommits.of(resource), token, this.namespace, true))) {
-			recordCommit(resource, token); // explains the refusal
-		}
+		FenceTable found = this.table.obtain();
+		use(found, () -> {
+			if (found.hasNewer(new FenceClaim(InnerCommits.of(resource), token, this.namespace, true))) {
+				recordCommit(resource, token); // explains the refusal
+			}
+		});
 	}
 
 	@Override
@@ -343,12 +346,15 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 	 * <p>
 	 * With PostgreSQL and H2 at REPEATABLE_READ and above, the claim fixes the data that
 	 * the transaction reads before it waits for an older holder. MySQL and MariaDB fix
-	 * that data with the first query after the claim.
+	 * that data with the first query after the claim, unless the transaction has begun
+	 * with a snapshot.
 	 */
 	@Override
 	public boolean readsAfterClaim() {
 		JdbcSession session = this.table.obtain().session();
-		return session.dialect().has(SqlTrait.SNAPSHOT_AT_FIRST_READ) || !session.keepsSnapshot();
+		return session.dialect().has(SqlTrait.SNAPSHOT_AT_FIRST_READ)
+				? !(joinsCurrentTransaction() && session.dialect().mayHaveStaleSnapshot(session))
+				: !session.keepsSnapshot();
 	}
 
 	/**

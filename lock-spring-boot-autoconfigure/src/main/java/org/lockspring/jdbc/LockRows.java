@@ -4,6 +4,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import javax.sql.DataSource;
 
@@ -23,6 +25,7 @@ import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Rows of the table {@code lock_entry} that the current transaction locks. The database
@@ -40,6 +43,9 @@ final class LockRows {
 
 	private final SqlDialect dialect;
 
+	/** The URLs and names of transactions that were seen to begin without a snapshot. */
+	private final Set<List<String>> beginFresh = ConcurrentHashMap.newKeySet();
+
 	/** Create an instance. Connects to the database. */
 	LockRows(DataSource dataSource, LockTables tables) {
 		this.session = new JdbcSession(dataSource, JdbcSession.database(dataSource, tables));
@@ -55,6 +61,7 @@ final class LockRows {
 	 * changed the row since this one has read data
 	 */
 	Locked lock(String name, Duration wait, boolean joined, boolean busy, KnownRows known) {
+		this.session.verifyServer();
 		// Zero milliseconds would mean no limit to some databases
 		Duration limited = wait.isZero() ? wait
 				: Duration.ofMillis(Math.max(1, Math.min(wait.toMillis(), this.dialect.longestWait().toMillis())));
@@ -103,8 +110,18 @@ final class LockRows {
 	 * Return whether {@link #token} must check the snapshot. Ask before any row is
 	 * locked.
 	 */
-	boolean mayHaveStaleSnapshot() {
-		return this.dialect.mayHaveStaleSnapshot(this.session);
+	boolean mayHaveStaleSnapshot(boolean joined) {
+		if (joined) {
+			return this.dialect.mayHaveStaleSnapshot(this.session);
+		}
+		// A server, a wrapper or a listener can give a new transaction a snapshot too
+		List<String> kind = List.of(this.session.url(),
+				String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName()));
+		if (!this.beginFresh.contains(kind) && this.dialect.mayHaveStaleSnapshot(this.session)) {
+			return true;
+		}
+		this.beginFresh.add(kind);
+		return false;
 	}
 
 	/**
@@ -166,7 +183,7 @@ final class LockRows {
 	 */
 	void require() {
 		try {
-			this.session.query("SELECT token FROM lock_entry WHERE 1 = 0");
+			this.session.require("SELECT token FROM lock_entry WHERE 1 = 0");
 		}
 		catch (DataAccessException ex) {
 			throw LockFailure.translate(ex, "Locks cannot be used", database());

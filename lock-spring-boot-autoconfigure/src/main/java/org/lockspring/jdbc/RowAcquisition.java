@@ -220,7 +220,7 @@ final class RowAcquisition {
 	private List<FencingToken> lock(LockRows table, boolean joined) {
 		// Nothing can happen to the locks of a transaction that ends with them
 		HeldRows held = (joined || table.canLoseLocks()) ? HeldRows.of(table, this.dataSource) : null;
-		boolean checked = joined && table.mayHaveStaleSnapshot();
+		boolean checked = table.mayHaveStaleSnapshot(joined);
 		SortedMap<String, FencingToken> tokens = new TreeMap<>();
 		List<LockRows.Locked> locked = new ArrayList<>();
 		for (String each : this.locks.keySet()) {

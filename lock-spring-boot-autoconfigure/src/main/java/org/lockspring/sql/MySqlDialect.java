@@ -10,9 +10,21 @@ final class MySqlDialect extends InnoDbDialect {
 
 	private static final long DEFAULT_WAIT_TIMEOUT = 28_800;
 
+	/**
+	 * These change nothing, and fail once the transaction has used a table. Druid's wall
+	 * accepts only the second.
+	 */
+	private static final List<String> PROBES = List.of("SET TRANSACTION READ WRITE", "SET @@transaction_read_only = 0");
+
+	private volatile int acceptedProbe;
+
 	private final String noWait;
 
+	/** Whether another engine than InnoDB may decide when a snapshot begins. */
+	private final boolean lookalike;
+
 	MySqlDialect(String version) {
+		this.lookalike = Lookalike.in(version).findAny().isPresent();
 		// 5.7 ignores the comment, and proxies claim to be 5.x. Druid's wall refuses it
 		this.noWait = version.startsWith("5.") ? " /*!80001 NOWAIT */" : " NOWAIT";
 	}
@@ -35,6 +47,9 @@ final class MySqlDialect extends InnoDbDialect {
 			case WAIT_LIMIT -> "SELECT @@innodb_lock_wait_timeout, CEILING({millis} / 1000) FROM DUAL "
 					+ "WHERE @@innodb_lock_wait_timeout > CEILING({millis} / 1000)";
 			case SET_WAIT_LIMIT -> "SET innodb_lock_wait_timeout = {value}";
+			// TiDB refuses or ignores a shared lock
+			case RUN_SELECT, RUN_SELECT_NEWEST ->
+				this.lookalike ? super.text(text).replace("LOCK IN SHARE MODE", "FOR UPDATE") : super.text(text);
 			default -> super.text(text);
 		};
 	}
@@ -66,8 +81,22 @@ final class MySqlDialect extends InnoDbDialect {
 
 	@Override
 	public boolean mayHaveStaleSnapshot(TransactionSession session) {
-		// This changes nothing, and fails once the transaction has used a table
-		return session.keepsSnapshot() && session.failsWith("SET TRANSACTION READ WRITE", TRANSACTION_IN_PROGRESS);
+		return session.keepsSnapshot() && (this.lookalike || mayHaveUsedTable(session));
+	}
+
+	private boolean mayHaveUsedTable(TransactionSession session) {
+		for (int i = this.acceptedProbe; i < PROBES.size(); i++) {
+			try {
+				boolean used = session.failsWith(PROBES.get(i), TRANSACTION_IN_PROGRESS);
+				this.acceptedProbe = i;
+				return used;
+			}
+			catch (RuntimeException ex) {
+				// A filter or a proxy refuses it. A broken connection fails the next
+				// statement too
+			}
+		}
+		return true;
 	}
 
 	@Override
