@@ -276,7 +276,7 @@ final class JdbcSession implements TransactionSession {
 			case DUPLICATE_KEY -> new DuplicateKeyException(message, ex);
 			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error, describeLocation());
 			case OUT_OF_RANGE -> new DataIntegrityViolationException(message, ex);
-			case ABORTED, OTHER -> (usual instanceof BadSqlGrammarException)
+			case ABORTED, OTHER -> (usual instanceof BadSqlGrammarException || UnusableTableException.isFiltered(ex))
 					? new UnusableTableException(task, sql, ex, error, describeLocation()) : usual;
 		};
 	}

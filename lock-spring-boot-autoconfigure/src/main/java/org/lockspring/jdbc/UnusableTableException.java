@@ -22,6 +22,13 @@ final class UnusableTableException extends BadSqlGrammarException {
 		this.location = location;
 	}
 
+	/**
+	 * Return whether Druid's wall has refused a statement, which has no SQL state then.
+	 */
+	static boolean isFiltered(@Nullable SQLException ex) {
+		return ex != null && String.valueOf(ex.getMessage()).startsWith("sql injection violation");
+	}
+
 	boolean isMissing() {
 		return this.error == SqlError.MISSING_TABLE;
 	}
@@ -33,6 +40,11 @@ final class UnusableTableException extends BadSqlGrammarException {
 
 	/** Return what the operator can do about it. */
 	String remedy(TableKind table, SqlDatabase database) {
+		if (isFiltered(getSQLException())) {
+			return "Druid's wall filter refuses this statement of the library. Below spring.datasource.druid.filter.wall.config, "
+					+ "set strict-syntax-check=false, and on PostgreSQL also function-check=false. "
+					+ "That relaxes the filter for your own statements too";
+		}
 		return (this.location.isEmpty() ? "" : "The database is " + this.location + ". ") + switch (this.error) {
 			case MISSING_TABLE -> table.creationRemedy(database);
 			case DENIED -> "Grant SELECT, INSERT, UPDATE and DELETE on the table %s to the database's user"
