@@ -1,23 +1,26 @@
 package org.lockspring.bank;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import jakarta.persistence.EntityManager;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
+import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.bank.Call.Tenant;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.RedisServer;
-import org.lockspring.testing.SqlServers;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -34,37 +37,46 @@ final class Bank implements AutoCloseable {
 
 	private final Outcomes outcomes = new Outcomes();
 
-	private final String platform;
+	/** For the id of a robbed call, what happens while it stalls. */
+	private final Map<Long, Runnable> stalls = new ConcurrentHashMap<>();
+
+	private final Stack stack;
 
 	private final String backend;
 
 	private final List<Branch> branches;
 
-	private final LockLease audit;
+	private final List<LockLease> audits;
 
 	/**
 	 * Start a bank.
-	 * @param platform {@code postgresql} or {@code mysql}
+	 * @param stack is closed with the bank
 	 * @param backend the backend for CORRECTNESS
 	 */
-	Bank(String platform, String backend) {
-		this.platform = platform;
+	Bank(Stack stack, String backend) {
+		this.stack = stack;
 		this.backend = backend;
 		Map<Tenant, DriverManagerDataSource> sources = new EnumMap<>(Tenant.class);
-		Stream.of(Tenant.values()).forEach((tenant) -> sources.put(tenant, createDatabase(tenant)));
+		stack.tenants().forEach((tenant) -> sources.put(tenant, createDatabase(tenant)));
 		List<String> properties = List.of("lock.namespace=" + this.namespace, "lock.correctness.backend=" + backend,
 				"lock.efficiency.backend=" + (backend.equals("jdbc") ? "jdbc" : "redis"),
 				"spring.data.redis.port=" + RedisServer.shared().port());
-		this.branches = Stream.generate(() -> new Branch(sources, properties, this::rob, this.outcomes))
+		this.branches = Stream.generate(() -> new Branch(stack, sources, properties, this::rob, this.outcomes))
 			.limit(2)
 			.toList();
-		this.audit = this.branches.get(0)
-			.locks()
-			.acquireDetached(LockRequest.of(Counter.BUSY_KEY).withMaxHold(LockRequest.NO_MAX_HOLD));
+		this.audits = stack.tenants().stream().map(this::beginAudit).toList();
+	}
+
+	private LockLease beginAudit(Tenant tenant) {
+		try (Stack.Scope scope = this.stack.choose(tenant)) {
+			return this.branches.get(0)
+				.bean(LockTemplate.class)
+				.acquireDetached(LockRequest.of(tenant.busyKey()).withMaxHold(LockRequest.NO_MAX_HOLD));
+		}
 	}
 
 	private DriverManagerDataSource createDatabase(Tenant tenant) {
-		DriverManagerDataSource database = SqlServers.freshDatabase(this.platform, "lock", "fence", "run");
+		DriverManagerDataSource database = this.stack.createDatabase();
 		JdbcTemplate jdbc = new JdbcTemplate(database);
 		jdbc.execute("CREATE TABLE account (id INT PRIMARY KEY, balance BIGINT NOT NULL)");
 		jdbc.execute("CREATE TABLE booking (name VARCHAR(30), payer INT, payee INT, amount BIGINT)");
@@ -73,13 +85,29 @@ final class Bank implements AutoCloseable {
 		return database;
 	}
 
-	private boolean isMySql() {
-		return this.platform.equals("mysql");
+	boolean isMySql() {
+		return this.stack.platform().equals("mysql");
+	}
+
+	boolean hasLeases() {
+		return !this.backend.equals("transaction");
+	}
+
+	List<Branch> branches() {
+		return this.branches;
+	}
+
+	/** Return the mistakes that the library has found or suspects. */
+	List<String> reports() {
+		return this.branches.stream()
+			.flatMap((branch) -> branch.bean(LockMistakes.class).list().stream())
+			.map(LockAssumptions.Result::statement)
+			.toList();
 	}
 
 	/** Serve generated requests, in rounds that fill the pool of each instance. */
 	Outcomes run(long seed, Calls.Mix mix, int requests) {
-		Calls calls = new Calls(seed, mix, this.outcomes::nextId);
+		Calls calls = new Calls(seed, mix, this.stack.tenants(), this.outcomes::nextId);
 		int sent = 0;
 		while (sent < requests && !this.outcomes.hasStarved()) {
 			List<CompletableFuture<Void>> responses = new ArrayList<>();
@@ -93,31 +121,68 @@ final class Bank implements AutoCloseable {
 		return this.outcomes;
 	}
 
+	/**
+	 * Let a holder lose its locks after it has read, and stall until the other instance
+	 * has made a transfer between the same accounts.
+	 * @return how the holder's call and the other one have ended
+	 */
+	List<String> overtake() {
+		Call holder = transfer(Entry.WITHOUT_TRANSACTION, true);
+		Call rival = transfer(Entry.ANNOTATED, false);
+		this.stalls.put(holder.id(), () -> {
+			if (hasLeases()) {
+				removeEntry(holder.tenant(), holder.toKey());
+			}
+			this.branches.get(1).send(List.of(rival)).join();
+		});
+		this.branches.get(0).send(List.of(holder)).join();
+		return Stream.of(holder, rival).flatMap((call) -> this.outcomes.of(call::equals).stream()).toList();
+	}
+
+	private Call transfer(Entry entry, boolean robbed) {
+		// The default tenant would hide a claim in the wrong database
+		Tenant tenant = Collections.max(this.stack.tenants());
+		return new Call(this.outcomes.nextId(), tenant, true, false, List.of(new Call.Step(entry, 0, 1, robbed)));
+	}
+
 	List<String> violations() {
 		return this.outcomes.violations(this.databases);
 	}
 
-	private void rob(String key, EntityManager entities) {
+	private void rob(Call call, Ledger ledger) {
+		if (!hasLeases()) {
+			long session = ledger.queryNumber(isMySql() ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()");
+			this.databases.get(Tenant.SOUTH)
+				.execute((isMySql() ? "KILL %s" : "SELECT pg_terminate_backend(%s)").formatted(session));
+			this.outcomes.robbed();
+		}
+		else if (removeEntry(call.tenant(), call.fromKey())) {
+			this.outcomes.robbed();
+		}
+		this.stalls.getOrDefault(call.id(), Bank::stallBriefly).run();
+	}
+
+	private boolean removeEntry(Tenant tenant, String key) {
 		String name = this.namespace + ":{" + key + "}";
-		JdbcTemplate database = this.databases.get(Tenant.SOUTH);
-		if (this.backend.equals("transaction")) {
-			Object session = entities
-				.createNativeQuery(isMySql() ? "SELECT CONNECTION_ID()" : "SELECT pg_backend_pid()")
-				.getSingleResult();
-			database.execute((isMySql() ? "KILL %s" : "SELECT pg_terminate_backend(%s)").formatted(session));
-			this.outcomes.robbed();
-		}
-		else if (this.backend.equals("redis") ? Long.valueOf(1).equals(RedisServer.shared().command("DEL", name))
-				: database.update("UPDATE lock_entry SET expires_at = 0 WHERE name = ?", name) > 0) {
-			this.outcomes.robbed();
-		}
+		JdbcTemplate database = this.databases.get(this.stack.hasLeasesPerTenant() ? tenant : Tenant.SOUTH);
+		return this.backend.equals("redis") ? Long.valueOf(1).equals(RedisServer.shared().command("DEL", name))
+				: database.update("UPDATE lock_entry SET expires_at = 0 WHERE name = ?", name) > 0;
+	}
+
+	private static void stallBriefly() {
 		LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(STALL_MILLIS)));
 	}
 
 	@Override
+	public String toString() {
+		return this.backend + " on " + this.stack.platform();
+	}
+
+	@Override
 	public void close() {
-		this.audit.close();
+		this.audits.forEach(LockLease::close);
 		this.branches.forEach(Branch::close);
+		this.stack.close();
 	}
 
 }

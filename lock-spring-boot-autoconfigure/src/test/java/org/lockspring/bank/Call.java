@@ -77,7 +77,12 @@ record Call(long id, Tenant tenant, boolean tenantByAdvice, boolean readsFirst, 
 	/** Each has a database. The first one is the default. */
 	enum Tenant {
 
-		SOUTH, NORTH
+		SOUTH, NORTH;
+
+		/** Return a key that is held as long as the bank is open. */
+		String busyKey() {
+			return this + ":audit";
+		}
 
 	}
 

@@ -27,20 +27,23 @@ final class Calls {
 
 	private final Mix mix;
 
+	private final List<Tenant> tenants;
+
 	private final LongSupplier ids;
 
 	/** The pairs of entry points that have not been used yet in this cycle. */
 	private final List<List<Entry>> pairs = new ArrayList<>();
 
-	Calls(long seed, Mix mix, LongSupplier ids) {
+	Calls(long seed, Mix mix, List<Tenant> tenants, LongSupplier ids) {
 		this.random = new Random(seed);
 		this.mix = mix;
+		this.tenants = tenants;
 		this.ids = ids;
 	}
 
 	/** Return calls that run at once, and need all connections of one pool. */
 	List<Call> round(int connections) {
-		Tenant tenant = this.random.nextBoolean() ? Tenant.NORTH : Tenant.SOUTH;
+		Tenant tenant = this.tenants.get(this.random.nextInt(this.tenants.size()));
 		boolean rush = this.random.nextInt(8) == 0;
 		List<Entry> common = List.of(pick(Entry::books));
 		List<Call> calls = new ArrayList<>();

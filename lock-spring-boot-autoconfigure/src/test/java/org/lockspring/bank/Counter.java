@@ -5,8 +5,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-import jakarta.persistence.EntityManager;
-import jakarta.persistence.PersistenceContext;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRetryPredicate;
@@ -32,10 +30,8 @@ import org.springframework.transaction.support.TransactionTemplate;
  */
 class Counter {
 
-	static final String BUSY_KEY = "audit";
-
-	@PersistenceContext
-	private EntityManager entities;
+	@Autowired
+	private Ledger ledger;
 
 	@Autowired
 	private LockTemplate locks;
@@ -51,8 +47,8 @@ class Counter {
 
 	public void read(Call call) {
 		Step step = call.steps().get(0);
-		this.entities.find(Account.class, step.from());
-		this.entities.find(Account.class, step.to());
+		this.ledger.balance(step.from());
+		this.ledger.balance(step.to());
 	}
 
 	@PreAuthorize("hasRole('TELLER')")
@@ -127,7 +123,8 @@ class Counter {
 	@Transactional
 	public void busyListener(Call call, Runnable inner) {
 		inner.run();
-		afterCommit(() -> this.locks.execute(LockRequest.of(BUSY_KEY).withWaitTime(Duration.ZERO), (lease) -> true));
+		afterCommit(() -> this.locks.execute(LockRequest.of(call.tenant().busyKey()).withWaitTime(Duration.ZERO),
+				(lease) -> true));
 	}
 
 	private static void afterCommit(Runnable callback) {
@@ -162,26 +159,22 @@ class Counter {
 	/** Read the balances, and return the write that depends on them. */
 	private Runnable prepareTransfer(Call call) {
 		Step step = call.steps().get(0);
-		long from = this.entities.find(Account.class, step.from()).balance;
-		long to = this.entities.find(Account.class, step.to()).balance;
+		long from = this.ledger.balance(step.from());
+		long to = this.ledger.balance(step.to());
 		if (step.robbed()) {
-			this.thief.rob(call.fromKey(), this.entities);
+			this.thief.rob(call, this.ledger);
 		}
 		return () -> {
 			long amount = 1 + call.id() % 97;
-			this.entities.find(Account.class, step.from()).balance = from - amount;
-			this.entities.find(Account.class, step.to()).balance = to + amount;
+			this.ledger.setBalance(step.from(), from - amount);
+			this.ledger.setBalance(step.to(), to + amount);
 			book(call, amount);
 		};
 	}
 
 	private void book(Call call, long amount) {
-		this.entities.createNativeQuery("INSERT INTO booking VALUES (?, ?, ?, ?)")
-			.setParameter(1, call.booking())
-			.setParameter(2, call.steps().get(0).from())
-			.setParameter(3, call.steps().get(0).to())
-			.setParameter(4, amount)
-			.executeUpdate();
+		Step step = call.steps().get(0);
+		this.ledger.book(call.booking(), step.from(), step.to(), amount);
 	}
 
 	/** It has no tenant, so that Spring Security is its first advice. */

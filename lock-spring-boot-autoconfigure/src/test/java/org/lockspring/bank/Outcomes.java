@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -31,6 +32,8 @@ final class Outcomes {
 
 	private final Map<Long, String> failures = new ConcurrentHashMap<>();
 
+	private final Set<String> kinds = ConcurrentHashMap.newKeySet();
+
 	private final Queue<String> violations = new ConcurrentLinkedQueue<>();
 
 	private volatile boolean starved;
@@ -44,8 +47,12 @@ final class Outcomes {
 	}
 
 	void failed(Call call, RuntimeException failure) {
-		this.failures.put(call.id(), String.valueOf(failure.getMessage()).contains("has changed data since")
-				? OLD_SNAPSHOT : failure.getClass().getSimpleName());
+		String kind = String.valueOf(failure.getMessage()).contains("has changed data since") ? OLD_SNAPSHOT
+				: failure.getClass().getSimpleName();
+		this.failures.put(call.id(), kind);
+		if (this.kinds.add(kind)) {
+			System.out.printf("Bank: first failure of its kind, in %s: %s%n", call.shape(), failure);
+		}
 	}
 
 	void robbed() {

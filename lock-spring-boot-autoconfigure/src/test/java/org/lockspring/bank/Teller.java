@@ -36,10 +36,13 @@ class Teller {
 
 	private final Outcomes outcomes;
 
-	Teller(Counter counter, Counter.Vault vault, Outcomes outcomes) {
+	private final Stack stack;
+
+	Teller(Counter counter, Counter.Vault vault, Outcomes outcomes, Stack stack) {
 		this.counter = counter;
 		this.vault = vault;
 		this.outcomes = outcomes;
+		this.stack = stack;
 	}
 
 	/** Prepare for requests that wait for each other before they take their locks. */
@@ -52,7 +55,7 @@ class Teller {
 	void serve(@PathVariable long id) throws InterruptedException {
 		Request request = this.announced.remove(id);
 		Call call = request.call();
-		try (TenantAspect.Scope filter = TenantAspect.choose(call.tenantByAdvice() ? null : call.tenant())) {
+		try (Stack.Scope filter = chooseTenant(call, call.tenantByAdvice())) {
 			try {
 				if (call.readsFirst()) {
 					this.counter.read(call);
@@ -64,6 +67,10 @@ class Teller {
 			request.arrived().await();
 			runAsTeller(call);
 		}
+	}
+
+	private Stack.Scope chooseTenant(Call call, boolean byAdvice) {
+		return this.stack.choose((byAdvice && !this.stack.hasLeasesPerTenant()) ? null : call.tenant());
 	}
 
 	@ExceptionHandler(AccessDeniedException.class)
@@ -119,7 +126,7 @@ class Teller {
 	}
 
 	private void runTask(Call task) {
-		try {
+		try (Stack.Scope scope = chooseTenant(task, true)) {
 			runAsTeller(task);
 			this.outcomes.ended(task, Outcome.DONE);
 		}
