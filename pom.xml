@@ -69,7 +69,7 @@
 		<forkCount>4</forkCount>
 		<!-- Tags of tests that only a profile runs -->
 		<tests.excluded>slow,large-model</tests.excluded>
-		<!-- The campaign and the benchmarks use the servers of the tests: their profiles set "package" -->
+		<!-- The campaign, the benchmarks and the stacks use the servers of the tests: their profiles set "package" -->
 		<test-jar.phase>none</test-jar.phase>
 		<!-- Only the sample is an application: spring-boot:run with -am passes the other modules by -->
 		<spring-boot.run.skip>true</spring-boot.run.skip>
@@ -405,6 +405,17 @@
 			<id>benchmarks</id>
 			<modules>
 				<module>benchmarks/performance</module>
+			</modules>
+			<properties>
+				<skipTests>true</skipTests>
+				<test-jar.phase>package</test-jar.phase>
+			</properties>
+		</profile>
+		<profile>
+			<!-- Runs the bank among the libraries that applications use: mvn -Pstacks verify -->
+			<id>stacks</id>
+			<modules>
+				<module>stacks</module>
 			</modules>
 			<properties>
 				<skipTests>true</skipTests>

@@ -8,6 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -29,13 +30,18 @@ public final class CurrentPostgresServer implements AutoCloseable {
 
 	/** Start a server without {@code fsync}. */
 	public CurrentPostgresServer() {
+		this("initdb", List.of("--auth=trust", "--encoding=UTF8", "--no-locale"), Duration.ZERO);
+	}
+
+	private CurrentPostgresServer(String initializer, List<String> options, Duration lag) {
 		Path program = InstalledServer.POSTGRESQL_CURRENT.program();
 		Path data = this.directory.resolve("data");
-		ServerProcess initdb = ServerProcess.startUnprivileged(this.directory,
-				List.of(program.resolveSibling("initdb").toString(), "--pgdata=" + data, "--username=postgres",
-						"--auth=trust", "--encoding=UTF8", "--no-locale", "--no-sync"));
-		initdb.await(TIMEOUT, () -> false);
-		initdb.kill();
+		List<String> command = new ArrayList<>(List.of(program.resolveSibling(initializer).toString(),
+				"--pgdata=" + data, "--username=postgres", "--no-sync"));
+		command.addAll(options);
+		ServerProcess initialization = ServerProcess.startUnprivileged(this.directory, command);
+		initialization.await(TIMEOUT, () -> false);
+		initialization.kill();
 		try {
 			Files.writeString(data.resolve("postgresql.conf"), """
 					listen_addresses = '127.0.0.1'
@@ -43,16 +49,27 @@ public final class CurrentPostgresServer implements AutoCloseable {
 					unix_socket_directories = ''
 					dynamic_shared_memory_type = mmap
 					fsync = off
-					""".formatted(this.port), StandardOpenOption.APPEND);
+					recovery_min_apply_delay = %d
+					""".formatted(this.port, lag.toMillis()), StandardOpenOption.APPEND);
 		}
 		catch (IOException ex) {
-			throw new UncheckedIOException("initdb has failed: " + initdb.log(), ex);
+			throw new UncheckedIOException(initializer + " has failed: " + initialization.log(), ex);
 		}
 		this.process = ServerProcess.startUnprivileged(this.directory,
 				List.of(program.toString(), "-D", data.toString()));
 		if (!this.process.await(TIMEOUT, this::answers)) {
 			throw new IllegalStateException("PostgreSQL does not start: " + this.process.log());
 		}
+	}
+
+	/**
+	 * Start a streaming replica, which begins with the present data.
+	 * @param lag how long it waits before it applies a commit
+	 * @return the replica, which the caller closes
+	 */
+	public CurrentPostgresServer startReplica(Duration lag) {
+		return new CurrentPostgresServer("pg_basebackup",
+				List.of("--host=127.0.0.1", "--port=" + this.port, "--checkpoint=fast", "--write-recovery-conf"), lag);
 	}
 
 	private boolean answers() {

@@ -20,7 +20,14 @@ public final class SqlServers {
 	 * @return a data source without a pool
 	 */
 	public static DriverManagerDataSource freshDatabase(String platform, String... tables) {
-		DriverManagerDataSource database = platform.equals("mysql") ? MySqlServer.freshDatabase() : postgres();
+		return withTables(platform.equals("mysql") ? MySqlServer.freshDatabase() : postgres(), platform, tables);
+	}
+
+	/**
+	 * Create the library's tables in the database of a dedicated server, and return it.
+	 */
+	public static DriverManagerDataSource withTables(DriverManagerDataSource database, String platform,
+			String... tables) {
 		for (String table : tables) {
 			new ResourceDatabasePopulator(
 					new ClassPathResource("org/lockspring/jdbc/schema-%s-%s.sql".formatted(table, platform)))
