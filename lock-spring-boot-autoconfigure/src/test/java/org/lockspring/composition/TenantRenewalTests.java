@@ -145,16 +145,17 @@ class TenantRenewalTests {
 
 	@Test
 	void entryIsNotHandedOverToAnotherTenant() {
-		application(ThreadDataSources.traced(springRouter())).run((context) -> {
-			LockTemplate locks = context.getBean(LockTemplate.class);
-			LockLease first = locks.acquireDetached(REQUEST);
-			FutureTask<Long> next = new FutureTask<>(() -> ThreadDataSources.as("north",
-					() -> locks.execute(REQUEST, (lease) -> expiry(this.north, "lock_entry"))));
-			new Thread(next).start();
-			await().until(() -> locks.locks().size() == 2);
-			first.release();
-			assertThat(next.get()).isPositive();
-		});
+		application(ThreadDataSources.traced(springRouter())).withPropertyValues("lock.hand-over.max-time=1m")
+			.run((context) -> {
+				LockTemplate locks = context.getBean(LockTemplate.class);
+				LockLease first = locks.acquireDetached(REQUEST);
+				FutureTask<Long> next = new FutureTask<>(() -> ThreadDataSources.as("north",
+						() -> locks.execute(REQUEST, (lease) -> expiry(this.north, "lock_entry"))));
+				new Thread(next).start();
+				await().until(() -> locks.locks().size() == 2);
+				first.release();
+				assertThat(next.get()).isPositive();
+			});
 	}
 
 	@Test
