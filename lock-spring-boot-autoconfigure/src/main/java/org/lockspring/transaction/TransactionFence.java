@@ -369,8 +369,12 @@ public final class TransactionFence
 			}
 			for (FencingGuard guard : joining) {
 				use(lease);
+				// Without a claim ahead, a snapshot from the beginning can predate an
+				// older holder's commit
+				boolean hasRead = (transaction == null) ? mayPredate(lease) : !this.claimOnAcquire
+						&& !(whole && this.sufficient.getOrDefault(expected, List.of()).contains(guard));
 				fenced.claim(new Claim(key(guard, lease), this.openClaims, basis(whole, transaction == null),
-						lease::isConfirmed), transaction == null && mayPredate(lease));
+						lease::isConfirmed), hasRead);
 			}
 			if (joining.isEmpty()) {
 				this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());

@@ -15,6 +15,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,9 +54,11 @@ class EarlySnapshotTests {
 			assertThat(instance.balance(1)).isEqualTo(51);
 		}
 
-		@Test
-		void leaseSeesTheCommitOfAnOlderHolder() {
-			Instance instance = closeAtTheEnd(new Instance(Disguise.beginningWith(this.database, AT_BEGIN), "memory"));
+		@ParameterizedTest
+		@ValueSource(booleans = { true, false })
+		void leaseSeesTheCommitOfAnOlderHolderOrIsRefused(boolean claimsAhead) {
+			Instance instance = closeAtTheEnd(new Instance(Disguise.beginningWith(this.database, AT_BEGIN), "memory",
+					"lock.fencing.claim-on-acquire=" + claimsAhead));
 			String key = newKey();
 			// Only a later call could leave the claim to its transaction
 			instance.methods().waiting(newKey(), Methods.NOTHING);
@@ -71,8 +74,13 @@ class EarlySnapshotTests {
 				.until(() -> this.observer.queryForObject(
 						this.engine.countWaitingSessions().replace("lock_entry", "lock_fence"), Integer.class) > 0);
 			older.commit();
-			newer.assertSucceeds();
-			assertThat(instance.balance(1)).isEqualTo(2);
+			if (claimsAhead) {
+				newer.assertSucceeds();
+			}
+			else {
+				newer.assertFailsWith(ConcurrencyFailureException.class);
+			}
+			assertThat(instance.balance(1)).isEqualTo(claimsAhead ? 2 : 1);
 		}
 
 	}
