@@ -330,7 +330,7 @@ class LockLine {
 			granted(request, granted.entry(), answered.sentAt());
 		}
 		else if (answered.answer() instanceof Busy busy) {
-			busy(busy);
+			busy(busy, request.replaced());
 		}
 		else if (answered.answer() instanceof Acquisition.Refused refused) {
 			unavailable(request, refused.reason());
@@ -367,7 +367,9 @@ class LockLine {
 		}
 	}
 
-	private void busy(Busy answer) {
+	private void busy(Busy answer, @Nullable Hold replaced) {
+		// The store may have failed to recognize the entry that it was to replace
+		releaseReplaced(replaced);
 		this.fairness.contended();
 		this.busy = answer;
 		this.busyAt = this.now;

@@ -45,6 +45,16 @@ class HandOverTimeTests {
 			.isInstanceOf(Effect.Release.class);
 	}
 
+	@Test
+	void entryIsNotKeptAfterAHandOverThatFindsTheLockBusy() {
+		grantToFirst(0);
+		Effect.Acquire handOver = (Effect.Acquire) this.line.on(new Event.Leave(this.first, true), 1).get(0);
+		assertThat(this.line.on(new Event.Answered(handOver.attempt(), new Acquisition.Busy(null, null), null, 1), 2))
+			.containsExactly(new Effect.Release(handOver.replaced().attempt(), handOver.replaced().entry()));
+		assertThat(this.line.on(new Event.Released(handOver.replaced().attempt(), true), 3)).singleElement()
+			.isInstanceOf(Effect.Acquire.class);
+	}
+
 	private void grantToFirst(long time) {
 		Effect.Acquire request = (Effect.Acquire) this.line.on(new Event.Enter(this.first), 0).get(0);
 		this.line.on(new Event.Enter(this.second), 0);
