@@ -16,7 +16,7 @@ import org.lockspring.backend.StoredLock;
 /**
  * Reads the entries of all processes on one server.
  *
- * @param server runs {@link LockScript#READ} with a cursor and a pattern
+ * @param server runs {@link LockScript#read} with a cursor and a pattern
  */
 record EntryReader(BiFunction<String, String, List<?>> server) {
 

@@ -28,7 +28,7 @@ import org.springframework.data.redis.core.script.RedisScript;
  * <p>
  * Keys and values are texts, as in a {@link StringRedisTemplate}. The writes take effect
  * at once, and do not become part of a Redis transaction ({@code MULTI}). In a Redis
- * Cluster, each key must contain the hash tag of the lock.
+ * Cluster and behind a sharding proxy, each key must contain the hash tag of the lock.
  * <p>
  * All methods throw a {@link StaleFencingTokenException} if a later holder has claimed,
  * and a {@link LockUnavailableException} if Redis does not know the claim. Nothing is
@@ -39,9 +39,13 @@ import org.springframework.data.redis.core.script.RedisScript;
  */
 public final class FencedRedisWrites {
 
-	/** Precedes every script. The last key and the last argument are the claim. */
+	/**
+	 * Precedes every script. The last argument is the claim. Its key follows the script's
+	 * first one, by which a proxy routes. See {@link LockScript} for the form of calls.
+	 */
 	private static final String CHECK = """
-			local claim = redis.call('GET', table.remove(KEYS))
+			local claim = redis.call('GET', KEYS[CLAIM])
+			table.remove(KEYS, CLAIM)
 			if claim ~= table.remove(ARGV) then
 			  return redis.error_reply('FENCED ' .. (claim or 'nothing'))
 			end
@@ -49,14 +53,31 @@ public final class FencedRedisWrites {
 
 	private static final Pattern REFUSED = Pattern.compile("FENCED (?:nothing|(\\d+:.*))");
 
-	private static final RedisScript<Long> COMMAND = RedisScript
-		.of("return redis.call(ARGV[1], KEYS[1], unpack(ARGV, 2)) and 1 or 0", Long.class);
+	private static final RedisScript<Long> NOTHING = RedisScript.of("return 1", Long.class);
 
-	private static final RedisScript<Long> DELETE = inBatches("'DEL'", "KEYS");
+	private static final RedisScript<Long> DELETE = RedisScript.of("""
+			local sum = 0
+			for i = 1, #KEYS do
+			  KEYS[1] = KEYS[i]
+			  sum = sum + redis.call('DEL', KEYS[1])
+			end
+			return sum
+			""", Long.class);
 
-	private static final RedisScript<Long> PUT_HASH = inBatches("'HSET', KEYS[1]", "ARGV");
+	private static final RedisScript<Long> PUT_HASH = RedisScript.of("""
+			for i = 1, #ARGV, 2 do
+			  redis.call('HSET', KEYS[1], ARGV[i], ARGV[i + 1])
+			end
+			return 1
+			""", Long.class);
 
-	private static final RedisScript<Long> DELETE_HASH = inBatches("'HDEL', KEYS[1]", "ARGV");
+	private static final RedisScript<Long> DELETE_HASH = RedisScript.of("""
+			local sum = 0
+			for i = 1, #ARGV do
+			  sum = sum + redis.call('HDEL', KEYS[1], ARGV[i])
+			end
+			return sum
+			""", Long.class);
 
 	/** Reads the number again, since Lua would round one above 2^53. */
 	private static final RedisScript<String> INCREMENT = RedisScript
@@ -69,6 +90,8 @@ public final class FencedRedisWrites {
 
 	private final StringRedisTemplate redis;
 
+	private final HiddenShards shards;
+
 	private final String resource;
 
 	private final FencingToken token;
@@ -76,25 +99,15 @@ public final class FencedRedisWrites {
 	/** Another thread may use this object. */
 	private final List<LockLease> leases = CurrentLock.leases();
 
-	FencedRedisWrites(StringRedisTemplate redis, String resource, FencingToken token) {
+	FencedRedisWrites(StringRedisTemplate redis, HiddenShards shards, String resource, FencingToken token) {
 		this.redis = redis;
+		this.shards = shards;
 		this.resource = resource;
 		this.token = token;
 	}
 
-	/**
-	 * Return a script that repeats a command for the elements of a table, and adds up the
-	 * results. Lua unpacks fewer than 8,000 values at once. The batch size is even, so
-	 * that a field stays with its value. Redis refuses an empty table.
-	 */
-	private static RedisScript<Long> inBatches(String command, String table) {
-		return RedisScript.of("""
-				local sum = 0
-				for first = 1, math.max(#%2$s, 1), 1000 do
-				  sum = sum + redis.call(%1$s, unpack(%2$s, first, math.min(first + 999, #%2$s)))
-				end
-				return sum
-				""".formatted(command, table), Long.class);
+	private static RedisScript<Long> setWith(String arguments) {
+		return RedisScript.of("return redis.call('SET', KEYS[1], " + arguments + ") and 1 or 0", Long.class);
 	}
 
 	/**
@@ -103,7 +116,7 @@ public final class FencedRedisWrites {
 	 * @param value the value
 	 */
 	public void set(String key, String value) {
-		execute(COMMAND, List.of(key), "SET", value);
+		execute(setWith("ARGV[1]"), List.of(key), value);
 	}
 
 	/**
@@ -113,7 +126,7 @@ public final class FencedRedisWrites {
 	 * @param ttl the time to live, at least 1 ms
 	 */
 	public void set(String key, String value, Duration ttl) {
-		execute(COMMAND, List.of(key), "SET", value, "PX", ttl.toMillis());
+		execute(setWith("ARGV[1], 'PX', ARGV[2]"), List.of(key), value, ttl.toMillis());
 	}
 
 	/**
@@ -123,7 +136,7 @@ public final class FencedRedisWrites {
 	 * @return whether the key did not exist
 	 */
 	public boolean setIfAbsent(String key, String value) {
-		return isOne(execute(COMMAND, List.of(key), "SET", value, "NX"));
+		return isOne(execute(setWith("ARGV[1], 'NX'"), List.of(key), value));
 	}
 
 	/**
@@ -134,7 +147,7 @@ public final class FencedRedisWrites {
 	 * @return whether the key did not exist
 	 */
 	public boolean setIfAbsent(String key, String value, Duration ttl) {
-		return isOne(execute(COMMAND, List.of(key), "SET", value, "NX", "PX", ttl.toMillis()));
+		return isOne(execute(setWith("ARGV[1], 'NX', 'PX', ARGV[2]"), List.of(key), value, ttl.toMillis()));
 	}
 
 	private static boolean isOne(@Nullable Long answer) {
@@ -153,7 +166,7 @@ public final class FencedRedisWrites {
 
 	/**
 	 * Delete keys.
-	 * @param keys the keys, at least one
+	 * @param keys the keys
 	 * @return the number of keys that existed
 	 */
 	public long delete(String... keys) {
@@ -163,7 +176,7 @@ public final class FencedRedisWrites {
 	/**
 	 * Set fields of a hash. Others remain as they are.
 	 * @param key the key of the hash
-	 * @param fields the values by the names of their fields, at least one
+	 * @param fields the values by the names of their fields
 	 */
 	public void putHash(String key, Map<String, String> fields) {
 		execute(PUT_HASH, List.of(key),
@@ -184,7 +197,7 @@ public final class FencedRedisWrites {
 	/**
 	 * Delete fields of a hash.
 	 * @param key the key of the hash
-	 * @param fields the names of the fields, at least one
+	 * @param fields the names of the fields
 	 * @return the number of fields that existed
 	 */
 	public long deleteHash(String key, String... fields) {
@@ -201,11 +214,12 @@ public final class FencedRedisWrites {
 	 * @return the result of the script; {@code null} if it has none
 	 */
 	public <T> @Nullable T execute(RedisScript<T> script, List<String> keys, Object... args) {
-		List<String> allKeys = new ArrayList<>(keys);
-		allKeys.add(RedisFencingGuard.key(this.resource));
-		Object[] allArgs = Stream.concat(Arrays.stream(args).map(String::valueOf), Stream.of(claim())).toArray();
 		try {
-			T result = this.redis.execute(fenced(script), allKeys, allArgs);
+			if (keys.size() > 1 && this.shards.exist(this.resource)) {
+				// The script would write these keys on the server of the first one
+				keys.stream().skip(1).distinct().forEach((key) -> send(NOTHING, List.of(key)));
+			}
+			T result = send(script, keys, args);
 			TrackedLease.recordWrite(this.leases);
 			return result;
 		}
@@ -214,10 +228,33 @@ public final class FencedRedisWrites {
 		}
 	}
 
-	private static <T> RedisScript<T> fenced(RedisScript<T> script) {
+	private <T> @Nullable T send(RedisScript<T> script, List<String> keys, Object... args) {
+		int position = Math.min(1, keys.size());
+		List<String> allKeys = new ArrayList<>(keys);
+		allKeys.add(position, RedisFencingGuard.key(this.resource));
+		Object[] allArgs = Stream.concat(Arrays.stream(args).map(String::valueOf), Stream.of(claim())).toArray();
 		Class<T> type = script.getResultType();
-		String text = CHECK + script.getScriptAsString();
-		return (type != null) ? RedisScript.of(text, type) : RedisScript.of(text);
+		String text = CHECK.replace("CLAIM", Integer.toString(position + 1)) + script.getScriptAsString();
+		RedisScript<T> fenced = (type != null) ? RedisScript.of(text, type) : RedisScript.of(text);
+		return this.redis.execute(fenced, allKeys, allArgs);
+	}
+
+	/** Return whether the claim is on the server that its own key leads to. */
+	private boolean isClaimed() {
+		try {
+			return isOne(send(NOTHING, List.of()));
+		}
+		catch (DataAccessException ex) {
+			return false;
+		}
+	}
+
+	private IllegalArgumentException onAnotherServer(DataAccessException failure) {
+		return new IllegalArgumentException(
+				("Nothing was written. In a Redis Cluster and behind a sharding proxy, the keys that lock '%s' guards "
+						+ "must contain its hash tag: %s. twemproxy also needs the setting hash_tag: \"{}\"")
+					.formatted(this.resource, this.resource.replaceFirst("[^{]*", "")),
+				failure);
 	}
 
 	private String claim() {
@@ -233,6 +270,9 @@ public final class FencedRedisWrites {
 			if (newest != null && newest.value() >= this.token.value()) {
 				return RedisFencingGuard.stale(this.resource, this.token, newest);
 			}
+			if (isClaimed()) {
+				return onAnotherServer(failure);
+			}
 			return new LockUnavailableException(
 					("Nothing was written, because Redis does not know that '%s' was claimed "
 							+ "with token %s. Either it has lost the claim, and you can repeat the call, or nobody has claimed: "
@@ -241,10 +281,7 @@ public final class FencedRedisWrites {
 					failure, true);
 		}
 		if (RedisFailure.CROSS_SLOT.isIn(failure)) {
-			return new IllegalArgumentException(
-					"In a Redis Cluster, the keys that lock '%s' guards must contain its hash tag: %s"
-						.formatted(this.resource, this.resource.replaceFirst("[^{]*", "")),
-					failure);
+			return onAnotherServer(failure);
 		}
 		// The script may have written before it failed, or its response may be lost
 		TrackedLease.recordWrite(this.leases);

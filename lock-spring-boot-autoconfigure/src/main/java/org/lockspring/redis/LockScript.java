@@ -10,6 +10,9 @@ import org.springframework.data.redis.core.script.RedisScript;
  * shebang, so that a server whose memory is full still renews and releases locks. Redis
  * does not roll back, so every command that can be refused precedes the one that sets the
  * entry.
+ * <p>
+ * A sharding proxy routes a script by its first key, so that is always the entry. The
+ * proxy of Alibaba Cloud accepts only literal commands and {@code KEYS[n]} in a call.
  */
 final class LockScript {
 
@@ -44,7 +47,8 @@ final class LockScript {
 	 * the clock does not step back. KEYS: entry, counter. ARGV: owner, ttl in ms, the
 	 * counter's ttl in ms, optionally the exact value of an entry to replace. Returns a
 	 * list with the token if the entry belongs to the owner, otherwise the result of
-	 * {@link #BUSY}.
+	 * {@link #BUSY}. The token is formatted in two halves, because the Lua of jedis-mock
+	 * writes a large number with an exponent.
 	 */
 	@SuppressWarnings("rawtypes")
 	static final RedisScript<List> ACQUIRE_FENCED = RedisScript.of("""
@@ -61,7 +65,9 @@ final class LockScript {
 			  if not (token and token < 9007199254740992) then
 			    return redis.error_reply('WRONGTYPE the fence counter is not a usable number')
 			  end
-			  local digits = string.format('%.0f', token)
+			  local high = math.floor(token / 100000000)
+			  local low = token - high * 100000000
+			  local digits = high > 0 and string.format('%d%08d', high, low) or string.format('%d', low)
 			  redis.call('SET', KEYS[2], digits, 'PX', ARGV[3])
 			  redis.call('SET', KEYS[1], ARGV[1] .. ':' .. digits, 'PX', ARGV[2])
 			  return { token }
@@ -69,11 +75,12 @@ final class LockScript {
 			""" + BUSY, List.class);
 
 	/**
-	 * Raises a counter. KEYS: counter. ARGV: the least value, the counter's ttl in ms.
+	 * Raises a counter. KEYS: entry, counter. ARGV: the least value, the counter's ttl in
+	 * ms.
 	 */
 	static final RedisScript<Long> RAISE = RedisScript.of("""
-			if tonumber(redis.call('GET', KEYS[1]) or 0) < tonumber(ARGV[1]) then
-			  redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+			if tonumber(redis.call('GET', KEYS[2]) or 0) < tonumber(ARGV[1]) then
+			  redis.call('SET', KEYS[2], ARGV[1], 'PX', ARGV[2])
 			end
 			return 1
 			""", Long.class);
@@ -98,10 +105,11 @@ final class LockScript {
 	@SuppressWarnings("rawtypes")
 	static final RedisScript<List> RENEW_ALL = RedisScript.of("""
 			local answers = {}
-			for i, key in ipairs(KEYS) do
-			  local answer = redis.pcall('GET', key)
+			for i = 1, #KEYS do
+			  KEYS[1] = KEYS[i]
+			  local answer = redis.pcall('GET', KEYS[1])
 			  if answer == ARGV[2 * i - 1] then
-			    answer = redis.pcall('PEXPIRE', key, ARGV[2 * i])
+			    answer = redis.pcall('PEXPIRE', KEYS[1], ARGV[2 * i])
 			  elseif type(answer) ~= 'table' then
 			    answer = answer and -1 or 0
 			  end
@@ -130,16 +138,13 @@ final class LockScript {
 
 	/**
 	 * Reads a part of all entries, for 1000 keys at a time so that others do not wait.
-	 * KEYS: a key on the server to read. ARGV: the cursor of {@code SCAN}, or an empty
-	 * text to read only the entry of that key; the pattern of the names. Returns a list:
-	 * the next cursor, and the name, the value and the ttl in ms of each entry.
+	 * KEYS: a key on the server to read. ARGV: the cursor of {@code SCAN}, the pattern of
+	 * the names. Returns a list: the next cursor, and the name, the value and the ttl in
+	 * ms of each entry.
 	 */
 	@SuppressWarnings("rawtypes")
-	static final RedisScript<List> READ = RedisScript.of("""
-			local found = { '0', KEYS }
-			if ARGV[1] ~= '' then
-			  found = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', 1000)
-			end
+	private static final RedisScript<List> READ_ALL = RedisScript.of("""
+			local found = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', 1000)
 			local answer = { found[1] }
 			for _, key in ipairs(found[2]) do
 			  local held = redis.pcall('GET', key)
@@ -152,7 +157,23 @@ final class LockScript {
 			return answer
 			""", List.class);
 
+	/** Reads one entry. KEYS: entry. Returns as {@link #READ_ALL}. */
+	@SuppressWarnings("rawtypes")
+	private static final RedisScript<List> READ_ONE = RedisScript.of("""
+			local held = redis.pcall('GET', KEYS[1])
+			if type(held) ~= 'string' then
+			  return { '0' }
+			end
+			return { '0', KEYS[1], held, redis.call('PTTL', KEYS[1]) }
+			""", List.class);
+
 	private LockScript() {
+	}
+
+	/** Return the script that reads from a cursor, or one entry if that is empty. */
+	@SuppressWarnings("rawtypes")
+	static RedisScript<List> read(String cursor) {
+		return cursor.isEmpty() ? READ_ONE : READ_ALL;
 	}
 
 	/**

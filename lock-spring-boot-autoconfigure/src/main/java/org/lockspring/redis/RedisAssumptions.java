@@ -39,9 +39,13 @@ final class RedisAssumptions {
 
 	private static final String NOT_PERSISTENT = "appendonly is no";
 
+	private static final String BEHIND_PROXY = "a proxy forwards only commands with a key, so check each server yourself";
+
 	private static final Pattern LAG = Pattern.compile("state=(\\w+).*?lag=(-?\\d+)");
 
 	private final RedisConnectionFactory connectionFactory;
+
+	private final KeylessCommands keyless;
 
 	/** The server's time at the previous check, in milliseconds. */
 	private long time;
@@ -52,8 +56,9 @@ final class RedisAssumptions {
 	/** The latest time that the server's clock has reached before it stepped back. */
 	private long latest;
 
-	RedisAssumptions(RedisConnectionFactory connectionFactory) {
+	RedisAssumptions(RedisConnectionFactory connectionFactory, KeylessCommands keyless) {
 		this.connectionFactory = connectionFactory;
+		this.keyless = keyless;
 	}
 
 	List<Assumption> check(LockMode mode) {
@@ -69,6 +74,10 @@ final class RedisAssumptions {
 			assumptions.add(clock());
 		}
 		assumptions.add(noFailover(info, mode));
+		if (info.failure().equals(BEHIND_PROXY)) {
+			assumptions.add(Assumption.unchecked("The proxy never moves a key to another server")
+				.withEarlyEnd(mode, "Set auto_eject_hosts: false, and give all proxies the same servers"));
+		}
 		if ((this.connectionFactory instanceof LettuceConnectionFactory lettuce && lettuce.isRedisSentinelAware())
 				|| (this.connectionFactory instanceof JedisConnectionFactory jedis && jedis.isRedisSentinelAware())) {
 			assumptions.add(sentinels());
@@ -173,11 +182,16 @@ final class RedisAssumptions {
 			.withRisk("tokens repeat if the fence counters are lost too", "chronyc tracking");
 		long now = System.nanoTime();
 		long answer;
-		try (RedisConnection connection = this.connectionFactory.getConnection()) {
-			if (connection instanceof RedisClusterConnection) {
-				return unknown.withEvidence(null, "each node has a clock of its own");
+		try {
+			if (this.keyless.areDropped()) {
+				return unknown.withEvidence(null, BEHIND_PROXY);
 			}
-			answer = Objects.requireNonNull(connection.serverCommands().time(TimeUnit.MILLISECONDS));
+			try (RedisConnection connection = this.connectionFactory.getConnection()) {
+				if (connection instanceof RedisClusterConnection) {
+					return unknown.withEvidence(null, "each node has a clock of its own");
+				}
+				answer = Objects.requireNonNull(connection.serverCommands().time(TimeUnit.MILLISECONDS));
+			}
 		}
 		catch (RuntimeException ex) {
 			return unknown.withEvidence(null, "TIME failed: " + RedisFailure.describe(ex));
@@ -193,8 +207,13 @@ final class RedisAssumptions {
 	}
 
 	private Answer ask(String command, Function<RedisServerCommands, @Nullable Properties> request) {
-		try (RedisConnection connection = this.connectionFactory.getConnection()) {
-			return new Answer(Objects.requireNonNull(request.apply(connection.serverCommands())), "");
+		try {
+			if (this.keyless.areDropped()) {
+				return new Answer(new Properties(), BEHIND_PROXY);
+			}
+			try (RedisConnection connection = this.connectionFactory.getConnection()) {
+				return new Answer(Objects.requireNonNull(request.apply(connection.serverCommands())), "");
+			}
 		}
 		catch (RuntimeException ex) {
 			return new Answer(new Properties(), command + " failed: " + RedisFailure.describe(ex));

@@ -25,7 +25,12 @@ record RedisEntry(LockCommands commands, ReleaseChannels channels, LockAttempt a
 
 	@Override
 	public CompletionStage<Ownership> renew(Duration ttl) {
-		return renewed(this.commands.run(LockScript.RENEW, 1, name(), value(), Long.toString(ttl.toMillis())));
+		return renewed(extend(ttl));
+	}
+
+	/** Return the answer of {@link LockScript#RENEW}. */
+	CompletableFuture<Long> extend(Duration ttl) {
+		return this.commands.run(LockScript.RENEW, 1, name(), value(), Long.toString(ttl.toMillis()));
 	}
 
 	CompletableFuture<Ownership> renewed(CompletableFuture<Long> answer) {

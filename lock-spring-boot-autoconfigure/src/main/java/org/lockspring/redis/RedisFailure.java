@@ -28,6 +28,10 @@ enum RedisFailure {
 	NO_SCRIPTS("unknown command ['`]?(?:EVAL|EVALSHA)",
 			"This server does not allow scripts, which locks require. Allow EVAL and EVALSHA"),
 
+	SCRIPT_RULES("bad lua script for redis cluster",
+			"The proxy of Alibaba Cloud has refused the script's text. Set the instance's parameter "
+					+ "script_check_enable to 0"),
+
 	OTHER_NODES("OTHERNODES", "Configure the same servers in the same way in every application"),
 
 	/** The server has disabled the command, or a proxy does not support it. */

@@ -60,6 +60,8 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 
 	private final StringRedisTemplate redis;
 
+	private final HiddenShards shards;
+
 	private final String retention;
 
 	/**
@@ -82,6 +84,7 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 					retention + " is below one second", "Use more than the longest critical section, for example 7d");
 		}
 		this.redis = new StringRedisTemplate(new UnboundConnectionFactory(connectionFactory));
+		this.shards = new HiddenShards(connectionFactory);
 		this.retention = Long.toString(retention.toMillis());
 	}
 
@@ -133,7 +136,7 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 	 * @return the fenced writes
 	 */
 	public FencedRedisWrites writes(String resource, FencingToken token) {
-		return new FencedRedisWrites(this.redis, resource, token);
+		return new FencedRedisWrites(this.redis, this.shards, resource, token);
 	}
 
 	static String key(String resource) {

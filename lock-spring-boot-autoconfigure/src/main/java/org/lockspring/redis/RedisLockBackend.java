@@ -1,16 +1,11 @@
 package org.lockspring.redis;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 import org.jspecify.annotations.Nullable;
@@ -29,7 +24,6 @@ import org.lockspring.fencing.FencingToken;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.Phased;
-import org.springframework.data.redis.RedisSystemException;
 import org.springframework.data.redis.connection.ClusterSlotHashUtil;
 import org.springframework.data.redis.connection.RedisClusterConnection;
 import org.springframework.data.redis.connection.RedisClusterNode;
@@ -54,9 +48,6 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 
 	private static final Duration LINGER = Duration.ofSeconds(10);
 
-	/** A script blocks Redis, so it must not renew too many entries. */
-	private static final int RENEWAL_BATCH_SIZE = 100;
-
 	private final RedisConnectionFactory connectionFactory;
 
 	private final LockCommands commands;
@@ -67,8 +58,9 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 
 	private final ReleaseChannels channels;
 
-	/** In a Cluster, a script may use only keys of the same slot. */
-	private volatile boolean clustered;
+	private final BatchRenewals renewals;
+
+	private final HiddenShards shards;
 
 	/**
 	 * Create a backend.
@@ -85,11 +77,14 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 			Duration linger) {
 		this.connectionFactory = connectionFactory;
 		this.commands = LockCommands.create(connectionFactory);
-		this.assumptions = new RedisAssumptions(connectionFactory);
+		KeylessCommands keyless = new KeylessCommands(connectionFactory);
+		this.assumptions = new RedisAssumptions(connectionFactory, keyless);
 		this.fenceRetention = Long.toString(fenceRetention.toMillis());
-		this.channels = new ReleaseChannels(connectionFactory, address, linger);
-		this.clustered = (connectionFactory instanceof LettuceConnectionFactory lettuce && lettuce.isClusterAware())
+		this.channels = new ReleaseChannels(connectionFactory, keyless, address, linger);
+		boolean clustered = (connectionFactory instanceof LettuceConnectionFactory lettuce && lettuce.isClusterAware())
 				|| (connectionFactory instanceof JedisConnectionFactory jedis && jedis.isRedisClusterAware());
+		this.renewals = new BatchRenewals(this.commands, clustered);
+		this.shards = new HiddenShards(connectionFactory);
 	}
 
 	@Override
@@ -163,7 +158,7 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 
 	@Override
 	public int renewalBatchSize() {
-		return RENEWAL_BATCH_SIZE;
+		return this.renewals.batchSize();
 	}
 
 	/**
@@ -172,58 +167,20 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 	 */
 	@Override
 	public List<CompletionStage<Ownership>> renewAll(List<Renewal> renewals) {
-		Map<Renewal, CompletionStage<Ownership>> answers = new HashMap<>();
-		renewals.stream()
-			.collect(Collectors
-				.groupingBy((renewal) -> this.clustered ? ClusterSlotHashUtil.calculateSlot(entry(renewal).name()) : 0))
-			.values()
-			.forEach((group) -> renewAll(group, answers));
-		return renewals.stream().map(answers::get).toList();
-	}
-
-	private void renewAll(List<Renewal> group, Map<Renewal, CompletionStage<Ownership>> answers) {
-		Stream<String> keys = group.stream().map((renewal) -> entry(renewal).name());
-		Stream<String> args = group.stream()
-			.flatMap((renewal) -> Stream.of(entry(renewal).value(), Long.toString(renewal.ttl().toMillis())));
-		var sent = this.commands
-			.run(LockScript.RENEW_ALL, group.size(), Stream.concat(keys, args).toArray(String[]::new))
-			.whenComplete((answer, ex) -> {
-				if (ex != null && RedisFailure.CROSS_SLOT.isIn(ex)) {
-					// A proxy hides a Cluster
-					this.clustered = true;
-				}
-			});
-		for (int i = 0; i < group.size(); i++) {
-			int index = i;
-			answers.put(group.get(i),
-					entry(group.get(i)).renewed(sent.thenApply((answer) -> number(answer.get(index)))));
-		}
-	}
-
-	/**
-	 * Return one answer of the script, which continues after an error and returns its
-	 * text in place of a number.
-	 */
-	private Long number(@Nullable Object answer) {
-		if (answer instanceof Long number) {
-			return number;
-		}
-		String error = (answer instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8)
-				: String.valueOf(answer);
-		RedisSystemException failure = new RedisSystemException(error, null);
-		this.commands.failed(failure);
-		throw failure;
-	}
-
-	private static RedisEntry entry(Renewal renewal) {
-		return (RedisEntry) renewal.entry();
+		return this.renewals.renew(renewals);
 	}
 
 	/**
 	 * Reads all names in Redis, 1000 at a time, since Redis has no index of them.
+	 * @throws UnsupportedOperationException behind a sharding proxy
 	 */
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
+		if (read(() -> this.shards.exist(prefix))) {
+			throw new UnsupportedOperationException(
+					"The backend 'redis' cannot list its locks, because the proxy at %s hides several servers"
+						.formatted(this.channels.address()));
+		}
 		return read(() -> keysOnAllMasters(prefix).stream()
 			.flatMap((key) -> reader(key).readAll(prefix, limit).stream())
 			.limit(limit)
@@ -241,7 +198,8 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 	}
 
 	private EntryReader reader(String key) {
-		return new EntryReader((cursor, pattern) -> this.commands.run(LockScript.READ, 1, key, cursor, pattern).join());
+		return new EntryReader(
+				(cursor, pattern) -> this.commands.run(LockScript.read(cursor), 1, key, cursor, pattern).join());
 	}
 
 	private <T extends @Nullable Object> T read(Supplier<T> request) {
@@ -278,7 +236,8 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 
 	@Override
 	public CompletionStage<?> raiseToken(String name, long token) {
-		return this.commands.run(LockScript.RAISE, 1, name + ":fence", LockScript.counter(token), this.fenceRetention);
+		return this.commands.run(LockScript.RAISE, 2, name, name + ":fence", LockScript.counter(token),
+				this.fenceRetention);
 	}
 
 	@Override

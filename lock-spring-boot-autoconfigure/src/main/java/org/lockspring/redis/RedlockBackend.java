@@ -305,10 +305,10 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 		for (RedlockNode node : this.nodes.all()) {
 			try {
 				request
-					.apply(new EntryReader(
-							(cursor, pattern) -> node.run(LockScript.READ, new String[] { key }, cursor, pattern)
-								.orTimeout(READ_TIMEOUT, TimeUnit.MILLISECONDS)
-								.join()))
+					.apply(new EntryReader((cursor, pattern) -> node
+						.run(LockScript.read(cursor), new String[] { key }, cursor, pattern)
+						.orTimeout(READ_TIMEOUT, TimeUnit.MILLISECONDS)
+						.join()))
 					.forEach((entry) -> entries
 						.computeIfAbsent(List.of(entry.name(), entry.owner()), (lock) -> new ArrayList<>())
 						.add(entry));

@@ -39,6 +39,8 @@ final class ReleaseChannels {
 
 	private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
+	private final KeylessCommands keyless;
+
 	private final String address;
 
 	/** The minimum time for which a channel without listeners stays subscribed. */
@@ -57,7 +59,9 @@ final class ReleaseChannels {
 
 	private volatile boolean canSubscribe = true;
 
-	ReleaseChannels(RedisConnectionFactory connectionFactory, String address, Duration linger) {
+	ReleaseChannels(RedisConnectionFactory connectionFactory, KeylessCommands keyless, String address,
+			Duration linger) {
+		this.keyless = keyless;
 		this.address = address;
 		this.linger = linger;
 		CustomizableThreadFactory threads = new CustomizableThreadFactory("lock-redis-signals-");
@@ -140,6 +144,9 @@ final class ReleaseChannels {
 			if (!needed) {
 				this.container.removeMessageListener(channel);
 			}
+			else if (this.keyless.areDropped()) {
+				pollBehindProxy();
+			}
 			else if (!channel.subscribed) {
 				this.container.addMessageListener(channel, ChannelTopic.of(channel.name));
 			}
@@ -151,6 +158,15 @@ final class ReleaseChannels {
 		if (needed && this.canSubscribe) {
 			Duration delay = channel.subscribed ? this.linger : RETRY_INTERVAL;
 			var unused = this.executor.schedule(() -> maintain(channel), delay.toNanos(), TimeUnit.NANOSECONDS);
+		}
+	}
+
+	/** No WARN, because there is nothing to correct. */
+	private void pollBehindProxy() {
+		if (this.canSubscribe) {
+			this.canSubscribe = false;
+			logger.info("The proxy at %s has no Pub/Sub: callers that wait for a lock ask Redis at intervals"
+				.formatted(this.address));
 		}
 	}
 

@@ -21,7 +21,6 @@ import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Many entries are renewed with one request. */
 @UsesServer("redis")
@@ -79,6 +78,7 @@ class RedisBatchRenewalTests {
 			assertThat(ttl(leases.get(4))).isGreaterThan(290_000L);
 			assertThat(this.server.command("EXISTS", name(1))).isEqualTo(0L);
 			assertThat(this.server.command("PTTL", name(2))).isEqualTo(-1L);
+			assertThat(connected.process().backend().renewalBatchSize()).isEqualTo(100);
 		}
 	}
 

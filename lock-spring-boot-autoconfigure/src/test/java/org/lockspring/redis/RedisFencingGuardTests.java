@@ -86,11 +86,21 @@ class RedisFencingGuardTests {
 	}
 
 	@Test
+	void emptyWritesDoNothing() {
+		this.guard.claim(NAME, this.older);
+		this.writes.putHash(KEY, Map.of());
+		assertThat(this.writes.deleteHash(KEY)).isZero();
+		assertThat(this.writes.delete()).isZero();
+		assertThat(redis.keys("*")).containsExactly(NAME + ":claim");
+	}
+
+	@Test
 	void scriptGetsItsOwnKeysAndArguments() {
 		this.guard.claim(NAME, this.older);
 		RedisScript<String> script = RedisScript
 			.of("return #KEYS .. KEYS[1] .. #ARGV .. table.concat(ARGV, ',') .. tostring(KEYS[2])", String.class);
 		assertThat(this.writes.execute(script, List.of(KEY), "a", 1)).isEqualTo("1" + KEY + "2a,1nil");
+		assertThat(this.writes.execute(script, List.of("x", "y", "z"))).isEqualTo("3x0y");
 		assertThat(this.writes.<String>execute(RedisScript.of("return false", String.class), List.of())).isNull();
 	}
 

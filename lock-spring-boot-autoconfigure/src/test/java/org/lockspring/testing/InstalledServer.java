@@ -27,7 +27,9 @@ public enum InstalledServer {
 
 	MONGODB("mongod", true),
 
-	PGBOUNCER("pgbouncer", true);
+	PGBOUNCER("pgbouncer", true),
+
+	TWEMPROXY("nutcracker", true);
 
 	private final String program;
 

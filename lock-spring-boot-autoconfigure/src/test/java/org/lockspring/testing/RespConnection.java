@@ -85,6 +85,16 @@ public final class RespConnection implements AutoCloseable {
 		}
 	}
 
+	/** Wait for a message that no command has asked for, as after {@code MONITOR}. */
+	public @Nullable Object receive() {
+		try {
+			return read();
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
 	private @Nullable Object read() throws IOException {
 		int type = this.in.read();
 		String line = readLine(type);
