@@ -11,6 +11,11 @@
 	<name>Lock for Spring Boot: code</name>
 	<description>API, backends, fencing guard and auto-configuration; every driver is optional</description>
 
+	<properties>
+		<jedis-mock.version>1.1.17</jedis-mock.version>
+		<redisson.version>4.7.0</redisson.version>
+	</properties>
+
 	<dependencies>
 		<!-- All are optional, even Spring Boot: Gradle would raise the application's versions to ours -->
 		<dependency>
@@ -382,6 +387,25 @@
 			<artifactId>dynamic-datasource-spring</artifactId>
 			<version>${dynamic-datasource.version}</version>
 			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>com.github.fppt</groupId>
+			<artifactId>jedis-mock</artifactId>
+			<version>${jedis-mock.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.redisson</groupId>
+			<artifactId>redisson</artifactId>
+			<version>${redisson.version}</version>
+			<scope>test</scope>
+			<!-- Only the type of its client is needed, and JCache and RxJava would change other tests -->
+			<exclusions>
+				<exclusion>
+					<groupId>*</groupId>
+					<artifactId>*</artifactId>
+				</exclusion>
+			</exclusions>
 		</dependency>
 	</dependencies>
 
