@@ -64,6 +64,12 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 	static class Jdbc implements AopInfrastructureBean {
 
 		@Bean
+		UnusedRedisCheck distributedLockUnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
+				LockProperties properties, LockMistakes mistakes) {
+			return new UnusedRedisCheck(beanFactory, properties, mistakes);
+		}
+
+		@Bean
 		BackendMoveCheck distributedLockBackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties,
 				LockSettings settings, LockTables tables, ObjectProvider<DataSource> dataSource,
 				@LockDataSource ObjectProvider<DataSource> lockDataSource, LockMistakes mistakes) {
