@@ -16,6 +16,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.CallerContext;
+import org.lockspring.internal.jdbc.DruidConnections;
 import org.lockspring.jdbc.FencedDataSource;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -77,8 +78,8 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 							+ "marked with @LockDataSource");
 		}
 		logger.info(("Locks share the connections of the application's %s, because no pool can be derived from it. "
-				+ "Critical sections that use up its connections lose their locks. To prevent this, give the locks "
-				+ "a DataSource bean of their own, marked with @LockDataSource")
+				+ "Critical sections that use up its connections lose their locks, and open transactions that do so get none. "
+				+ "To prevent this, give the locks " + "a DataSource bean of their own, marked with @LockDataSource")
 			.formatted(application.getClass().getName()));
 	}
 
@@ -95,6 +96,9 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 		private static final Pattern PRIVATE_DATABASE = Pattern.compile("jdbc:h2:mem:(;.*)?");
 
 		static boolean isOriginOf(DataSource application) {
+			if (DruidConnections.isPlainPool(application)) {
+				return !PRIVATE_DATABASE.matcher(new DruidConnections(application).url()).matches();
+			}
 			return application instanceof HikariDataSource pool && pool.getClass() == HikariDataSource.class
 					&& !PRIVATE_DATABASE.matcher(String.valueOf(pool.getJdbcUrl())).matches();
 		}
@@ -105,16 +109,22 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 		 * the first lock is acquired.
 		 */
 		static DataSource derivedFrom(DataSource application, Duration timeout) {
-			HikariDataSource origin = (HikariDataSource) application;
-			HikariDataSource pool = new DerivedPool(origin);
-			origin.copyStateTo(pool);
-			pool.setPoolName((origin.getPoolName() != null) ? origin.getPoolName() + "-locks" : "locks");
+			HikariDataSource pool;
+			if (application instanceof HikariDataSource origin) {
+				pool = new DerivedPool(origin);
+				origin.copyStateTo(pool);
+			}
+			else {
+				pool = new HikariDataSource();
+				pool.setDataSource(new DruidConnections(application));
+			}
+			pool.setPoolName((pool.getPoolName() != null) ? pool.getPoolName() + "-locks" : "locks");
 			pool.setRegisterMbeans(false);
 			pool.setMaximumPoolSize(SIZE);
 			pool.setMinimumIdle(0);
 			pool.setIdleTimeout(Duration.ofMinutes(1).toMillis());
 			pool.setConnectionTimeout(
-					Math.min(origin.getConnectionTimeout(), Math.max(MIN_TIMEOUT_MILLIS, timeout.toMillis())));
+					Math.min(pool.getConnectionTimeout(), Math.max(MIN_TIMEOUT_MILLIS, timeout.toMillis())));
 			pool.setInitializationFailTimeout(-1);
 			pool.setLeakDetectionThreshold(0);
 			pool.setAutoCommit(true);

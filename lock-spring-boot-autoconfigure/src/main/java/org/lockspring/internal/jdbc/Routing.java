@@ -32,10 +32,9 @@ public final class Routing {
 
 	/** Pools and drivers, by name because they are optional. A subclass may route. */
 	private static final Set<String> SINGLE = Set.of("com.zaxxer.hikari.HikariDataSource",
-			"com.alibaba.druid.pool.DruidDataSource", "org.apache.commons.dbcp2.BasicDataSource",
-			"org.apache.tomcat.jdbc.pool.DataSource", "org.postgresql.ds.PGSimpleDataSource",
-			"org.h2.jdbcx.JdbcDataSource", DriverManagerDataSource.class.getName(),
-			SimpleDriverDataSource.class.getName());
+			"org.apache.commons.dbcp2.BasicDataSource", "org.apache.tomcat.jdbc.pool.DataSource",
+			"org.postgresql.ds.PGSimpleDataSource", "org.h2.jdbcx.JdbcDataSource",
+			DriverManagerDataSource.class.getName(), SimpleDriverDataSource.class.getName());
 
 	private Routing() {
 	}
@@ -43,7 +42,8 @@ public final class Routing {
 	/** Return {@code true} unless the data source is known to write to one database. */
 	public static boolean isPossible(DataSource dataSource) {
 		DataSource target = withoutProxies(dataSource);
-		return !(SINGLE.contains(target.getClass().getName()) || target instanceof EmbeddedDatabase);
+		return !(SINGLE.contains(target.getClass().getName()) || target instanceof EmbeddedDatabase
+				|| DruidConnections.isPlainPool(target));
 	}
 
 	/** Remove the proxies that have no influence on the database of a write. */
