@@ -14,6 +14,7 @@
 	<!-- One module for each stack, because its class path decides what Spring Boot configures -->
 	<modules>
 		<module>jpa-replica</module>
+		<module>mybatis-plus</module>
 	</modules>
 
 	<properties>
@@ -51,4 +52,19 @@
 			<scope>test</scope>
 		</dependency>
 	</dependencies>
+
+	<build>
+		<plugins>
+			<plugin>
+				<groupId>org.apache.maven.plugins</groupId>
+				<artifactId>maven-compiler-plugin</artifactId>
+				<configuration>
+					<compilerArgs combine.children="append">
+						<!-- There are no main classes, and the manifest of a dependency names a missing jar -->
+						<arg>-Xlint:-path</arg>
+					</compilerArgs>
+				</configuration>
+			</plugin>
+		</plugins>
+	</build>
 </project>

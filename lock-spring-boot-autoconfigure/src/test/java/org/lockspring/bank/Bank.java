@@ -127,8 +127,8 @@ final class Bank implements AutoCloseable {
 	 * @return how the holder's call and the other one have ended
 	 */
 	List<String> overtake() {
-		Call holder = transfer(Entry.WITHOUT_TRANSACTION, true);
-		Call rival = transfer(Entry.ANNOTATED, false);
+		Call holder = transfer(true, Entry.WITHOUT_TRANSACTION);
+		Call rival = transfer(false, Entry.ANNOTATED);
 		this.stalls.put(holder.id(), () -> {
 			if (hasLeases()) {
 				removeEntry(holder.tenant(), holder.toKey());
@@ -139,10 +139,23 @@ final class Bank implements AutoCloseable {
 		return Stream.of(holder, rival).flatMap((call) -> this.outcomes.of(call::equals).stream()).toList();
 	}
 
-	private Call transfer(Entry entry, boolean robbed) {
+	/**
+	 * Fill one pool with transactions that all want the same locks.
+	 * @return how the calls have ended
+	 */
+	List<String> fillPool() {
+		List<Call> calls = Stream.generate(() -> transfer(false, Entry.TRANSACTION, Entry.ANNOTATED))
+			.limit(Branch.CONNECTIONS)
+			.toList();
+		this.branches.get(0).send(calls).join();
+		return this.outcomes.of(calls::contains);
+	}
+
+	private Call transfer(boolean robbed, Entry... entries) {
 		// The default tenant would hide a claim in the wrong database
 		Tenant tenant = Collections.max(this.stack.tenants());
-		return new Call(this.outcomes.nextId(), tenant, true, false, List.of(new Call.Step(entry, 0, 1, robbed)));
+		return new Call(this.outcomes.nextId(), tenant, true, false,
+				Stream.of(entries).map((entry) -> new Call.Step(entry, 0, 1, robbed)).toList());
 	}
 
 	List<String> violations() {
