@@ -11,7 +11,6 @@
 	<name>Lock for Spring Boot: MyBatis-Plus and tenants</name>
 
 	<properties>
-		<druid.version>1.2.28</druid.version>
 		<mybatis-plus.version>3.5.16</mybatis-plus.version>
 		<redisson.version>4.7.0</redisson.version>
 	</properties>
