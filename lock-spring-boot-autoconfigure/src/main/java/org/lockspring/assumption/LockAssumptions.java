@@ -148,7 +148,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	 * the stores
 	 */
 	public List<Result> latest() {
-		return Stream.concat(this.mistakes.list().stream(), this.results.stream()).toList();
+		return Stream.concat(this.mistakes.listWithSuspected().stream(), this.results.stream()).toList();
 	}
 
 	/**

@@ -68,7 +68,7 @@ public final class LockMistakes implements AopInfrastructureBean {
 	}
 
 	/**
-	 * Report what may be a mistake. It is logged once and listed, but fails nothing.
+	 * Report what may be a mistake. It is logged once, and fails nothing.
 	 * @param subject as for {@link #report}
 	 * @param problem as for {@link #report}
 	 * @param remedy as for {@link #report}
@@ -87,10 +87,19 @@ public final class LockMistakes implements AopInfrastructureBean {
 
 	/**
 	 * Return the mistakes, in the form of broken assumptions whose source is
-	 * {@code mistake}. The finding of a {@linkplain #suspect suspected} one is unchecked.
+	 * {@code mistake}.
 	 * @return the first 1000 mistakes, in the order in which they were found
 	 */
-	public synchronized List<Result> list() {
+	public List<Result> list() {
+		return listWithSuspected().stream().filter((each) -> each.finding() == Finding.VIOLATED).toList();
+	}
+
+	/**
+	 * As {@link #list()}, but with the {@linkplain #suspect suspected} mistakes, whose
+	 * finding is unchecked.
+	 * @return the first 1000 of both kinds, in the order in which they were found
+	 */
+	public synchronized List<Result> listWithSuspected() {
 		return List.copyOf(this.found.values());
 	}
 

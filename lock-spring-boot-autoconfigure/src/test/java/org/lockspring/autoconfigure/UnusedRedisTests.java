@@ -103,7 +103,7 @@ class UnusedRedisTests {
 		runner.run((context) -> {
 			assertThat(context.getBean(LockBackends.class).efficiency().name()).isEqualTo(backend);
 			context.getBean(LockTemplate.class).execute(LockRequest.of("k"), (lease) -> null);
-			context.getBean(LockMistakes.class).list().forEach((report) -> reports.add(report.toString()));
+			context.getBean(LockMistakes.class).listWithSuspected().forEach((report) -> reports.add(report.toString()));
 		});
 		return reports;
 	}

@@ -100,7 +100,7 @@ final class Bank implements AutoCloseable {
 	/** Return the mistakes that the library has found or suspects. */
 	List<String> reports() {
 		return this.branches.stream()
-			.flatMap((branch) -> branch.bean(LockMistakes.class).list().stream())
+			.flatMap((branch) -> branch.bean(LockMistakes.class).listWithSuspected().stream())
 			.map(LockAssumptions.Result::statement)
 			.toList();
 	}

@@ -182,7 +182,7 @@ class GapTests {
 	}
 
 	private static void assertSuspected(BeanFactory context, String text) {
-		assertThat(LockMistakes.of(context).list())
+		assertThat(LockMistakes.of(context).listWithSuspected())
 			.allMatch((report) -> report.finding() == Assumption.Finding.UNCHECKED)
 			.anyMatch((report) -> report.statement().contains(text));
 	}

@@ -59,7 +59,7 @@ class Wallets {
 	/** Return the statements of the mistakes, and of those that are only suspected. */
 	static List<String> reports(BeanFactory application) {
 		return LockMistakes.of(application)
-			.list()
+			.listWithSuspected()
 			.stream()
 			.map((mistake) -> mistake.statement() + ". " + mistake.remedy())
 			.toList();

@@ -107,7 +107,7 @@ final class Instance implements AutoCloseable {
 	/** Return the mistakes, and those that are only suspected. */
 	List<String> reports() {
 		return LockMistakes.of(this.context)
-			.list()
+			.listWithSuspected()
 			.stream()
 			.map((mistake) -> mistake.statement() + ". " + mistake.remedy())
 			.toList();

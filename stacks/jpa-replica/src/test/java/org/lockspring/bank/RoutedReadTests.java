@@ -63,7 +63,7 @@ class RoutedReadTests {
 				BooleanSupplier read = autoCommit ? payments::readsReplica : payments::readsReplicaInTransaction;
 				assertThat(on("replica", read)).isTrue();
 				assertThat(payments.locked(() -> on("primary", read))).isFalse();
-				assertThat(context.getBean(LockMistakes.class).list()).isEmpty();
+				assertThat(context.getBean(LockMistakes.class).listWithSuspected()).isEmpty();
 
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
 					.isThrownBy(() -> payments.locked(() -> on("replica", read)))
