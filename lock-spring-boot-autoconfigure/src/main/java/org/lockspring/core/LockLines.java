@@ -95,11 +95,8 @@ final class LockLines implements AutoCloseable {
 	 * Return the full names of the locks that can serve a request: one for each permit.
 	 */
 	List<String> names(LockRequest request) {
-		List<String> names = new ArrayList<>(request.permits());
-		names.add(this.names.of(request.key()));
-		for (int i = 2; i <= request.permits(); i++) {
-			names.add(this.names.of(request.key() + "#" + i));
-		}
+		List<String> names = Permits.keys(request);
+		names.replaceAll(this.names::of);
 		return names;
 	}
 

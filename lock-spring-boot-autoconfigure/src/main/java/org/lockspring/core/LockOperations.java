@@ -171,6 +171,40 @@ public interface LockOperations {
 	}
 
 	/**
+	 * Ask the store whether any instance holds a lock, for example to disable a button.
+	 * The answer may be out of date when this method returns, so it cannot replace an
+	 * acquisition. For a key with several permits, use {@link #availablePermits}.
+	 * @param key the key of the lock
+	 * @return whether a call or a {@linkplain NamedLocks name} holds the lock, or it is
+	 * kept for its {@code minHold}
+	 * @throws LockKeyException if the key is blank
+	 * @throws LockUnavailableException if the store did not answer
+	 * @throws UnsupportedOperationException as {@link #findHolder}, or with the backend
+	 * 'transaction', whose locks no query shows
+	 */
+	default boolean isLocked(String key) {
+		return findHolder(key).isPresent();
+	}
+
+	/**
+	 * Ask the store how many permits of a lock in EFFICIENCY are free. It is asked for
+	 * one permit after the other, so the result is an estimate while callers come and go.
+	 * @param key the key of the lock
+	 * @param permits the number of permits that its callers use, 1 to 100
+	 * @return from zero to that number
+	 * @throws LockKeyException if the key is blank
+	 * @throws IllegalArgumentException if the number is out of its range
+	 * @throws LockUnavailableException if the store did not answer
+	 * @throws UnsupportedOperationException as {@link #findHolder}
+	 */
+	default int availablePermits(String key, int permits) {
+		return (int) Permits.keys(LockRequest.of(key).withPermits(permits))
+			.stream()
+			.filter((permit) -> findHolder(permit).isEmpty())
+			.count();
+	}
+
+	/**
 	 * Run a callback under several locks. The caller acquires all locks or none, and
 	 * callers that request the same locks in another order do not block each other. Each
 	 * lock is renewed on its own and can be lost on its own.

@@ -223,6 +223,17 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		return this.held.find(LockRequest.of(key).key()).map(HeldLocks.HeldLock::holder);
 	}
 
+	@Override
+	public boolean isLocked(String key) {
+		if (this.transactions != null) {
+			throw new UnsupportedOperationException(("Whether %s is locked is not known: lock.correctness.backend is "
+					+ "'transaction', and no query shows the lock of a transaction. For a lock in EFFICIENCY, use "
+					+ "availablePermits(key, 1)")
+				.formatted(LockRequest.describe(key)));
+		}
+		return findHolder(key).isPresent();
+	}
+
 	private HeldLease obtain(LockRequest request, Use use) {
 		return (HeldLease) open(SectionRequest.of(this.engine, List.of(request), use, true)).lease();
 	}

@@ -69,6 +69,23 @@ class PermitsTests {
 		assertNeverMore(List.of(connect(address), connect(address)), 12, 20);
 	}
 
+	@ParameterizedTest
+	@EnumSource
+	void anotherInstanceCountsTheFreePermits(SharedStore store) {
+		String address = store.address();
+		LockTemplate holder = connect(address);
+		LockTemplate observer = connect(address);
+		String key = this.request.key();
+		for (int free = PERMITS; free > 0; free--) {
+			assertThat(observer.availablePermits(key, PERMITS)).isEqualTo(free);
+			this.opened.add(0, holder.acquireDetached(this.request));
+		}
+		assertThat(observer.availablePermits(key, PERMITS)).isZero();
+		assertThat(observer.isLocked(key)).isTrue();
+		assertThat(observer.isLocked(key + "-other")).isFalse();
+		assertThatIllegalArgumentException().isThrownBy(() -> observer.availablePermits(key, 0));
+	}
+
 	/** Many grants at the same moment, none of which may leave a permit behind. */
 	@Test
 	void noPermitIsLostWhenCallersGetSeveralAtOnce() throws Exception {
