@@ -550,6 +550,8 @@
 											<exclude>org.lockspring.internal</exclude>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
+											<!-- An attribute with a default -->
+											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
 										</excludes>
 									</parameter>
 								</configuration>
@@ -571,7 +573,8 @@
 											<exclude>org.lockspring.internal</exclude>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
-											<!-- An attribute with a default -->
+											<!-- Attributes with defaults -->
+											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
 										</excludes>
 									</parameter>
@@ -609,6 +612,7 @@
 											<exclude>org.lockspring.redis.SignalConnection*</exclude>
 											<!-- Additions that japicmp mistakes for breaks: a class, and attributes with defaults -->
 											<exclude>org.lockspring.leader.LeaderElection</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#once()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#permits()</exclude>

@@ -13,6 +13,8 @@ public class LockNotAcquiredException extends LockException {
 
 	private final transient @Nullable LockHolder holder;
 
+	private final @Nullable String busyMessage;
+
 	/**
 	 * Create an exception.
 	 * @param message what happened, with the key
@@ -37,9 +39,22 @@ public class LockNotAcquiredException extends LockException {
 	 * @param holder who holds the lock; {@code null} if it is not known
 	 */
 	public LockNotAcquiredException(String message, @Nullable String key, @Nullable LockHolder holder) {
+		this(message, key, holder, "");
+	}
+
+	/**
+	 * Create an exception with a message for the end user.
+	 * @param message what happened, with the key
+	 * @param key the key of the busy lock; {@code null} if it is not known
+	 * @param holder who holds the lock; {@code null} if it is not known
+	 * @param busyMessage a text or a message code; empty for none
+	 */
+	public LockNotAcquiredException(String message, @Nullable String key, @Nullable LockHolder holder,
+			String busyMessage) {
 		super(message, null);
 		this.key = key;
 		this.holder = holder;
+		this.busyMessage = busyMessage.isBlank() ? null : busyMessage;
 	}
 
 	/**
@@ -51,6 +66,7 @@ public class LockNotAcquiredException extends LockException {
 		super(message, cause);
 		this.key = null;
 		this.holder = null;
+		this.busyMessage = null;
 	}
 
 	/**
@@ -68,6 +84,15 @@ public class LockNotAcquiredException extends LockException {
 	 */
 	public @Nullable LockHolder getHolder() {
 		return this.holder;
+	}
+
+	/**
+	 * Return the {@linkplain LockRequest#withBusyMessage message for the end user} that
+	 * the busy lock has. Unlike {@link #getMessage()}, it names no key and no host.
+	 * @return the text or the unresolved message code; {@code null} if there is none
+	 */
+	public @Nullable String getBusyMessage() {
+		return this.busyMessage;
 	}
 
 }

@@ -26,11 +26,13 @@ import org.springframework.util.StringUtils;
  * of; empty if it does not consist of one
  * @param name the name of the lock in metrics, which is the same for every key, for
  * example <code>order:{id}</code>; empty if it has none
+ * @param busyMessage the text or message code that tells the end user that the lock is
+ * busy; empty if there is none
  * @since 0.1.0
  */
 public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nullable Duration waitTime,
 		Duration minHold, boolean autoRenew, @Nullable Duration maxHold, int permits, String caller, String transaction,
-		String name) {
+		String name, String busyMessage) {
 
 	/**
 	 * The largest {@link #maxHold()}, 100 years: no process runs for so long.
@@ -65,6 +67,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 * @param transaction the name of the one transaction that the critical section
 	 * consists of
 	 * @param name the name of the lock in metrics
+	 * @param busyMessage the text or message code for the end user
 	 * @throws LockKeyException if the key is blank
 	 * @throws IllegalArgumentException if a value is out of its range, or if several
 	 * callers could hold a lock in {@link LockMode#CORRECTNESS}
@@ -88,6 +91,27 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 					"permits %d requires EFFICIENCY: a fencing token cannot protect several valid holders from each other"
 						.formatted(permits));
 		}
+	}
+
+	/**
+	 * Create a request without a message for the end user.
+	 * @param key the key of the lock
+	 * @param mode the damage that a duplicate run does
+	 * @param ttl how long a crashed holder blocks others
+	 * @param waitTime how long to wait for a busy lock
+	 * @param minHold the minimum time for which the lock is held
+	 * @param autoRenew whether the lease is renewed while the critical section runs
+	 * @param maxHold how long the lease is renewed
+	 * @param permits how many callers may hold the lock at once
+	 * @param caller the name of the caller for messages and traces
+	 * @param transaction the name of the one transaction that the critical section
+	 * consists of
+	 * @param name the name of the lock in metrics
+	 */
+	public LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nullable Duration waitTime, Duration minHold,
+			boolean autoRenew, @Nullable Duration maxHold, int permits, String caller, String transaction,
+			String name) {
+		this(key, mode, ttl, waitTime, minHold, autoRenew, maxHold, permits, caller, transaction, name, "");
 	}
 
 	/**
@@ -148,7 +172,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withKey(String key) {
 		return new LockRequest(key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -158,7 +182,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withMode(LockMode mode) {
 		return new LockRequest(this.key, mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -168,7 +192,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withTtl(@Nullable Duration ttl) {
 		return new LockRequest(this.key, this.mode, ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -178,7 +202,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withWaitTime(@Nullable Duration waitTime) {
 		return new LockRequest(this.key, this.mode, this.ttl, waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -188,7 +212,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withMinHold(Duration minHold) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -198,7 +222,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withAutoRenew(boolean autoRenew) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -210,7 +234,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withMaxHold(@Nullable Duration maxHold) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, maxHold,
-				this.permits, this.caller, this.transaction, this.name);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -226,7 +250,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withPermits(int permits) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				permits, this.caller, this.transaction, this.name);
+				permits, this.caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -236,7 +260,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withCaller(String caller) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, caller, this.transaction, this.name);
+				this.permits, caller, this.transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -257,7 +281,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withTransaction(String transaction) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, transaction, this.name);
+				this.permits, this.caller, transaction, this.name, this.busyMessage);
 	}
 
 	/**
@@ -270,7 +294,20 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withName(String name) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, name);
+				this.permits, this.caller, this.transaction, name, this.busyMessage);
+	}
+
+	/**
+	 * Return this request with a message for the end user. If the lock is busy,
+	 * {@link LockNotAcquiredException#getBusyMessage()} returns it, and a web request is
+	 * answered with status 409 and this message as the detail of the problem.
+	 * @param busyMessage a code of the application's {@code MessageSource}, or else the
+	 * text itself, which is never evaluated; empty for none
+	 * @return a request
+	 */
+	public LockRequest withBusyMessage(String busyMessage) {
+		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
+				this.permits, this.caller, this.transaction, this.name, busyMessage);
 	}
 
 	/**

@@ -123,6 +123,17 @@ public @interface DistributedLock {
 	OnBusy onBusy() default OnBusy.THROW;
 
 	/**
+	 * The message for the end user if the lock is busy: a code of the application's
+	 * {@code MessageSource}, or else the text itself. A web request is then answered with
+	 * status 409 and a problem that has this detail, unless an exception handler of the
+	 * application answers it. <code>${...}</code> is resolved once, at startup, and
+	 * nothing else is evaluated.
+	 * @return the message, by default none
+	 * @see org.lockspring.LockNotAcquiredException#getBusyMessage()
+	 */
+	String busyMessage() default "";
+
+	/**
 	 * The period in which the work is done only once for the key, by all callers
 	 * together: {@code forever}, a duration in whole seconds such as {@code 1d}, or a
 	 * cron expression, each tick of which begins a period. Periods of a duration count

@@ -107,7 +107,8 @@ final class LockedMethods {
 			.withAutoRenew(annotation.autoRenew())
 			.withCaller(LockedMethod.name(method, type))
 			.withTransaction(SoleTransaction.of(method, type).text())
-			.withName(expression.name());
+			.withName(expression.name())
+			.withBusyMessage(resolve(subject + " busyMessage", annotation.busyMessage()));
 		request = with(request, request::withTtl, subject + " ttl", annotation.ttl(), "10ms to 365d");
 		request = with(request, request::withWaitTime, subject + " waitTime", annotation.waitTime(), "0s to 24h");
 		request = withPermits(request, subject, annotation.permits());

@@ -1,7 +1,6 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
-import java.util.stream.Stream;
 
 import org.lockspring.web.LockExceptionResolver;
 import org.lockspring.web.ReactiveLockExceptionHandler;
@@ -26,7 +25,8 @@ import reactor.core.publisher.Mono;
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
  * Auto-configuration} for the problem details of requests that a lock has refused. They
  * apply if the application has a {@code ResponseEntityExceptionHandler}: its own, or the
- * one that Spring Boot's {@code problemdetails.enabled} properties add.
+ * one that Spring Boot's {@code problemdetails.enabled} properties add. A busy lock with
+ * a message for the end user needs neither.
  *
  * @since 0.1.0
  */
@@ -54,8 +54,8 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 		@ConditionalOnMissingBean
 		LockExceptionResolver distributedLockExceptionResolver(ConfigurableListableBeanFactory beanFactory,
 				ObjectProvider<HandlerExceptionResolver> resolvers) {
-			return new LockExceptionResolver(hasBean(beanFactory, ResponseEntityExceptionHandler.class)
-					? resolvers::orderedStream : Stream::empty);
+			return new LockExceptionResolver(resolvers::orderedStream,
+					hasBean(beanFactory, ResponseEntityExceptionHandler.class));
 		}
 
 	}
@@ -73,8 +73,9 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 		ReactiveLockExceptionHandler distributedLockReactiveExceptionHandler(
 				ConfigurableListableBeanFactory beanFactory, ObjectProvider<ServerCodecConfigurer> codecs) {
 			Class<?> advice = ClassUtils.resolveClassName(REACTIVE_ADVICE, beanFactory.getBeanClassLoader());
-			ServerCodecConfigurer server = hasBean(beanFactory, advice) ? codecs.getIfAvailable() : null;
-			return new ReactiveLockExceptionHandler((server != null) ? server.getWriters() : List.of());
+			ServerCodecConfigurer server = codecs.getIfUnique();
+			return new ReactiveLockExceptionHandler((server != null) ? server.getWriters() : List.of(),
+					hasBean(beanFactory, advice));
 		}
 
 	}

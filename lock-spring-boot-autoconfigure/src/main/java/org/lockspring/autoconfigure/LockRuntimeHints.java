@@ -58,6 +58,9 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader, "org.lockspring.LockRetryPredicate",
 				MemberCategory.INVOKE_DECLARED_CONSTRUCTORS);
+		reflection.registerTypeIfPresent(classLoader,
+				"org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler",
+				MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",

@@ -68,7 +68,7 @@ final class ReactiveKeptLeases {
 					Mono.error(() -> new LockNotAcquiredException(
 							"Lock %s was not obtained within %d ms: held by a concurrent branch of the same transaction"
 								.formatted(request.description(), waitTime.toMillis()),
-							request.key(), null)));
+							request.key(), null, request.busyMessage())));
 	}
 
 	/** Queue for all keys at once, so that two branches cannot wait for each other. */

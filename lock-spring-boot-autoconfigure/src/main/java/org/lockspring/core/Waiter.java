@@ -185,7 +185,7 @@ final class Waiter implements LockLines.Waiting {
 		return new LockNotAcquiredException(
 				"Lock %s was not obtained within %d ms: held %s%s".formatted(this.request.description(),
 						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(this.holder), hint),
-				key, this.holder);
+				key, this.holder, this.request.busyMessage());
 	}
 
 	private enum State {

@@ -288,7 +288,8 @@ final class RowAcquisition {
 					table.database());
 			case CONFLICT -> ex;
 			case BUSY -> new LockNotAcquiredException("Lock %s is held elsewhere and was not obtained within %d ms"
-				.formatted(request.description(), waitTime(this.name).toMillis()), request.key(), null);
+				.formatted(request.description(), waitTime(this.name).toMillis()), request.key(), null,
+					request.busyMessage());
 		}, kind, first);
 	}
 

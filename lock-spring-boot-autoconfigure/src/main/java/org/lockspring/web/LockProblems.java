@@ -1,5 +1,8 @@
 package org.lockspring.web;
 
+import java.util.Objects;
+import java.util.function.Function;
+
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -13,24 +16,35 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 
 /**
- * The problem details of calls that a lock has refused. Their texts are constant, because
- * the message of an exception names keys, tokens and hosts.
+ * The problem details of calls that a lock has refused. Their texts are constant or the
+ * application's own, because the message of an exception names keys, tokens and hosts.
  */
 final class LockProblems {
 
 	private static final Log logger = LogFactory.getLog(LockProblems.class);
 
+	private static final String BUSY = "Resource busy";
+
 	private LockProblems() {
 	}
 
-	/** Return the problem of a failure; {@code null} if it remains an internal error. */
-	static @Nullable ProblemDetail of(Throwable failure) {
+	/**
+	 * Return the problem of a failure; {@code null} if it remains an internal error.
+	 * @param enabled whether the application uses problem details. Otherwise, only a lock
+	 * with a message for the end user has one
+	 * @param messages translates a message code; returns {@code null} for any other text
+	 */
+	static @Nullable ProblemDetail of(Throwable failure, boolean enabled, Function<String, @Nullable String> messages) {
 		RuntimeException refusal = RetryableLockFailures.findRefusal(failure);
-		if (refusal == null) {
+		String message = (refusal instanceof LockNotAcquiredException busy) ? busy.getBusyMessage() : null;
+		if (message != null) {
+			return problem(HttpStatus.CONFLICT, BUSY, Objects.requireNonNullElse(messages.apply(message), message));
+		}
+		if (refusal == null || !enabled) {
 			return null;
 		}
 		if (refusal instanceof LockNotAcquiredException) {
-			return problem(HttpStatus.CONFLICT, "Resource busy", "Another operation is using the resource.");
+			return problem(HttpStatus.CONFLICT, BUSY, "Another operation is using the resource.");
 		}
 		if (refusal instanceof WorkAlreadyDoneException) {
 			return problem(HttpStatus.CONFLICT, "Already done", "The operation has already run, or is not due.");

@@ -2,9 +2,12 @@ package org.lockspring.web;
 
 import java.net.URI;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.context.MessageSource;
 import org.springframework.core.Ordered;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.MediaType;
@@ -13,6 +16,7 @@ import org.springframework.http.codec.HttpMessageWriter;
 import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebExceptionHandler;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
@@ -27,12 +31,26 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 
 	private final List<HttpMessageWriter<?>> writers;
 
+	private final boolean problemDetails;
+
 	/**
 	 * Create a handler.
 	 * @param writers the writers of the server. If none of them writes a problem detail
 	 * as JSON, the handler answers no request
 	 */
 	public ReactiveLockExceptionHandler(List<HttpMessageWriter<?>> writers) {
+		this(writers, true);
+	}
+
+	/**
+	 * Create a handler.
+	 * @param writers as in the other constructor
+	 * @param problemDetails whether the application uses problem details. Otherwise, only
+	 * a busy lock with a {@linkplain org.lockspring.LockRequest#withBusyMessage message}
+	 * is answered
+	 */
+	public ReactiveLockExceptionHandler(List<HttpMessageWriter<?>> writers, boolean problemDetails) {
+		this.problemDetails = problemDetails;
 		this.writers = writers.stream()
 			.filter((writer) -> writer.canWrite(PROBLEM, MediaType.APPLICATION_PROBLEM_JSON))
 			.toList();
@@ -52,7 +70,8 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 	@SuppressWarnings("unchecked") // the writer has accepted the type
 	public Mono<Void> handle(ServerWebExchange exchange, Throwable ex) {
 		ServerHttpResponse response = exchange.getResponse();
-		ProblemDetail problem = this.writers.isEmpty() ? null : LockProblems.of(ex);
+		ProblemDetail problem = this.writers.isEmpty() ? null
+				: LockProblems.of(ex, this.problemDetails, (code) -> translate(code, exchange));
 		if (problem == null || response.isCommitted()) {
 			return Mono.error(ex);
 		}
@@ -64,6 +83,12 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 		response.getHeaders().clearContentHeaders();
 		return ((HttpMessageWriter<ProblemDetail>) this.writers.get(0)).write(Mono.just(problem), PROBLEM,
 				MediaType.APPLICATION_PROBLEM_JSON, response, Map.of());
+	}
+
+	private static @Nullable String translate(String code, ServerWebExchange exchange) {
+		MessageSource messages = exchange.getApplicationContext();
+		Locale locale = Objects.requireNonNullElse(exchange.getLocaleContext().getLocale(), Locale.getDefault());
+		return (messages != null) ? messages.getMessage(code, null, null, locale) : null;
 	}
 
 }

@@ -185,6 +185,18 @@ abstract class TransactionLocksContract {
 	}
 
 	@Test
+	void busyLockHasItsMessageAndIsNeverCalledFree() throws Exception {
+		CountDownLatch end = holdElsewhere();
+		assertThatExceptionOfType(LockNotAcquiredException.class)
+			.isThrownBy(() -> this.locks.execute(REQUEST.withBusyMessage("account.busy"), (lease) -> "ran"))
+			.satisfies((ex) -> assertThat(ex.getBusyMessage()).isEqualTo("account.busy"));
+		assertThatExceptionOfType(UnsupportedOperationException.class)
+			.isThrownBy(() -> this.locks.isLocked("account:1"))
+			.withMessageContaining("availablePermits");
+		end.countDown();
+	}
+
+	@Test
 	void busyLockKeepsNoLockOfAStoreForItsMinHold() throws Exception {
 		LockRequest job = LockRequest.of("job").withTtl(LongTtl.VALUE).withMinHold(LongTtl.VALUE);
 		CountDownLatch end = holdElsewhere();

@@ -1,5 +1,6 @@
 package org.lockspring.web;
 
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -61,7 +62,8 @@ class MvcProblemDetailsTests extends ProblemDetailsContract {
 				result = mvc.perform(MockMvcRequestBuilders.asyncDispatch(result)).andReturn();
 			}
 			MockHttpServletResponse response = result.getResponse();
-			return new Response(response.getStatus(), response.getContentType(), response.getContentAsString());
+			return new Response(response.getStatus(), response.getContentType(),
+					response.getContentAsString(StandardCharsets.UTF_8));
 		}
 		catch (ServletException ex) {
 			// The container would answer

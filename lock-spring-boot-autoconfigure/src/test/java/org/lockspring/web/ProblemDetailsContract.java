@@ -1,6 +1,8 @@
 package org.lockspring.web;
 
+import java.text.MessageFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -11,11 +13,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockFailures;
 import org.lockspring.LockFailures.Failure;
+import org.lockspring.LockHolder;
+import org.lockspring.LockNotAcquiredException;
 
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.json.JsonParserFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.MessageSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.support.AbstractMessageSource;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -87,6 +94,29 @@ abstract class ProblemDetailsContract {
 	}
 
 	@Test
+	void showsTheMessageOfTheLockEvenWithoutProblemDetails() {
+		for (List<String> properties : List.of(List.of(enabled()), List.<String>of())) {
+			run(properties, List.of(Messages.class), (client) -> {
+				assertThat(detail(client.post("/message/text"))).isEqualTo(Failing.TEXT);
+				assertThat(detail(client.post("/message/code"))).isEqualTo("It's translated");
+			});
+		}
+	}
+
+	private static Object detail(Response response) {
+		assertThat(response.status()).isEqualTo(409);
+		assertThat(response.contentType()).isEqualTo("application/problem+json");
+		assertThat(response.body()).doesNotContain(LockFailures.SECRET);
+		return JsonParserFactory.getJsonParser().parseMap(response.body()).get("detail");
+	}
+
+	@Test
+	void aCatchAllAdviceWinsOverTheMessage() {
+		run(List.of(), List.of(CatchAll.class),
+				(client) -> assertThat(client.post("/message/text").status()).isEqualTo(OWN));
+	}
+
+	@Test
 	void canBeSwitchedOff() {
 		assertStatus(List.of(enabled(), "lock.problem-details.enabled=no"), List.of(), "busy", 500);
 	}
@@ -138,6 +168,14 @@ abstract class ProblemDetailsContract {
 	@RestController
 	static class Failing {
 
+		static final String TEXT = "It's {0} #{1 + 1} \"<b>\" 请稍候";
+
+		@PostMapping("/message/{kind}")
+		String message(@PathVariable String kind) {
+			throw new LockNotAcquiredException(LockFailures.SECRET, LockFailures.SECRET,
+					new LockHolder(LockFailures.SECRET, null, null), kind.equals("text") ? TEXT : "order.busy");
+		}
+
 		@PostMapping("/now/{name}")
 		String now(@PathVariable String name) throws Exception {
 			throw exception(name);
@@ -156,6 +194,22 @@ abstract class ProblemDetailsContract {
 				.findFirst()
 				.orElseThrow()
 				.exception();
+		}
+
+	}
+
+	static class Messages {
+
+		@Bean
+		MessageSource messageSource() {
+			return new AbstractMessageSource() {
+
+				@Override
+				protected MessageFormat resolveCode(String code, Locale locale) {
+					return code.equals("order.busy") ? new MessageFormat("It''s translated") : null;
+				}
+
+			};
 		}
 
 	}
