@@ -29,6 +29,16 @@ public interface RunStore {
 	Instant now();
 
 	/**
+	 * Return whether the transaction of a method would suspend one that is open. It could
+	 * then wait for the rows that {@link #latestPeriods} locks in the open one.
+	 * @param call the method that declares the transaction
+	 * @return by default {@code false}
+	 */
+	default boolean suspendsCaller(TransactionLocks.Call call) {
+		return false;
+	}
+
+	/**
 	 * Run work in a transaction that remembers the run. Either both are committed, or
 	 * none. A run that is rolled back is remembered as {@link LockRun.Outcome#FAILED}.
 	 * @param call the method that declares the transaction

@@ -1,6 +1,5 @@
 package org.lockspring.jdbc;
 
-import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +63,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 
 	private final SingletonSupplier<Optional<TransactionAttributeSource>> declarations;
 
+	private final SingletonSupplier<Optional<JoiningMethods>> joining;
+
 	/**
 	 * Create an instance.
 	 * @param purpose what the transactions are for, a clause for exception messages
@@ -77,6 +78,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.declarations = SingletonSupplier.of(() -> Optional
 			.ofNullable(beanFactory.getBeanProvider(TransactionAttributeSource.class).getIfAvailable()));
+		this.joining = SingletonSupplier
+			.of(() -> Optional.ofNullable(beanFactory.getBeanProvider(JoiningMethods.class).getIfAvailable()));
 		setTransactionAttributeSource((method, type) -> attribute(new Call(method, Objects.requireNonNull(type)),
 				OpenTransaction.hasCompleted(dataSource)));
 	}
@@ -87,16 +90,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 				: null;
 		// All callbacks share one method, but an inner one is another call
 		return new EarlyTransaction(call, declared,
-				call.equals(UNDECLARED) ? null : begunFor(call.method(), call.type()), afterCompletion);
-	}
-
-	/**
-	 * Return the innermost transaction scope if the library has opened it for a method.
-	 */
-	static @Nullable EarlyTransaction begunFor(Method method, Class<?> type) {
-		TransactionInfo current = currentTransactionInfo();
-		return (current != null && current.getTransactionAttribute() instanceof EarlyTransaction early
-				&& early.isFor(method, type)) ? early : null;
+				call.equals(UNDECLARED) ? null : JoiningInterceptor.begunFor(call.method(), call.type()),
+				afterCompletion);
 	}
 
 	/**
@@ -108,6 +103,9 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	<T extends @Nullable Object> T run(@Nullable Call call, Supplier<List<FencingToken>> locks, Section<T> section)
 			throws Throwable {
 		Call declaring = (call != null) ? call : UNDECLARED;
+		if (call != null && isDeclaredNew(call) && !joins(call).orElse(false)) {
+			throw secondTransaction(call);
+		}
 		TrailingWrites.end(this.dataSource, this.tables);
 		List<CallerContext.Scope> scopes = new ArrayList<>();
 		try {
@@ -120,9 +118,30 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		}
 	}
 
+	/** Return whether a method declares {@code REQUIRES_NEW}. */
+	boolean isDeclaredNew(Call call) {
+		return attribute(call, false).isDeclaredNew();
+	}
+
+	private Optional<Boolean> joins(Call call) {
+		return this.joining.obtain().flatMap((methods) -> methods.joins(call.type()));
+	}
+
+	private InvalidLockDefinitionException secondTransaction(Call call) {
+		return new InvalidLockDefinitionException(describe(call),
+				this.purpose + ", but REQUIRES_NEW begins a second transaction, because the lock and the transaction "
+						+ "are not in one proxy that the library can change",
+				"Let one proxy that is not frozen apply both, without AspectJ weaving. Or declare a plain "
+						+ "@Transactional, or move the lock to a method with one");
+	}
+
+	private static String describe(Call call) {
+		return ClassUtils.getShortName(call.type()) + "#" + call.method().getName();
+	}
+
 	private <T extends @Nullable Object> T lockAndRun(Call call, List<CallerContext.Scope> scopes,
 			Supplier<List<FencingToken>> locks, Section<T> section) throws Throwable {
-		EarlyTransaction transaction = Objects.requireNonNull(begunFor(call.method(), call.type()));
+		EarlyTransaction transaction = Objects.requireNonNull(JoiningInterceptor.begunFor(call.method(), call.type()));
 		TransactionStatus status = currentTransactionStatus();
 		try {
 			List<FencingToken> tokens = locks.get();
@@ -165,15 +184,18 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	void validate(Call call) {
 		TransactionAttribute attribute = attribute(call, false);
 		String problem = switch (attribute.getPropagationBehavior()) {
-			case TransactionDefinition.PROPAGATION_REQUIRES_NEW -> "REQUIRES_NEW begins a second transaction";
 			case TransactionDefinition.PROPAGATION_NOT_SUPPORTED, TransactionDefinition.PROPAGATION_NEVER ->
 				"it runs outside of transactions";
 			default -> attribute.isReadOnly() ? "a read-only transaction cannot write a row" : null;
 		};
-		String method = ClassUtils.getShortName(call.type()) + "#" + call.method().getName();
+		String method = describe(call);
 		if (problem != null) {
 			throw new InvalidLockDefinitionException(method, this.purpose + ", but " + problem,
 					"Declare a plain @Transactional, or move the lock to a method with one");
+		}
+		// A bean that is created later is checked when it is called
+		if (isDeclaredNew(call) && !joins(call).orElse(true)) {
+			throw secondTransaction(call);
 		}
 		String unfit = describeUnfitManager(attribute, call);
 		if (unfit != null) {

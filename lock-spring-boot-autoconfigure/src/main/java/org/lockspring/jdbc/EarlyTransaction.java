@@ -82,8 +82,13 @@ final class EarlyTransaction extends DelegatingTransactionAttribute {
 			return PROPAGATION_REQUIRES_NEW;
 		}
 		int propagation = super.getPropagationBehavior();
-		return (propagation == PROPAGATION_SUPPORTS || (propagation == PROPAGATION_NESTED && this.outer != null))
-				? PROPAGATION_REQUIRED : propagation;
+		boolean begun = this.outer != null && (propagation == PROPAGATION_NESTED || isDeclaredNew());
+		return (propagation == PROPAGATION_SUPPORTS || begun) ? PROPAGATION_REQUIRED : propagation;
+	}
+
+	/** Return whether this is the new transaction that the method asks for. */
+	boolean isDeclaredNew() {
+		return super.getPropagationBehavior() == PROPAGATION_REQUIRES_NEW;
 	}
 
 	/** Note the status of the method's own transaction scope. */

@@ -227,6 +227,11 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	@Override
+	public boolean suspendsCaller(Call call) {
+		return TransactionSynchronizationManager.isActualTransactionActive() && this.transactions.isDeclaredNew(call);
+	}
+
+	@Override
 	public void validate(Call call) {
 		this.transactions.validate(call);
 	}

@@ -25,14 +25,26 @@ final class JoiningInterceptor extends TransactionInterceptor {
 		setTransactionAttributeSource(delegate.getTransactionAttributeSource());
 	}
 
+	/**
+	 * Return the innermost transaction scope if the library has opened it for a method.
+	 */
+	static @Nullable EarlyTransaction begunFor(Method method, Class<?> type) {
+		TransactionInfo current = currentTransactionInfo();
+		return (current != null && current.getTransactionAttribute() instanceof EarlyTransaction early
+				&& early.isFor(method, type)) ? early : null;
+	}
+
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-		EarlyTransaction early = DeclaredTransactions.begunFor(invocation.getMethod(),
+		EarlyTransaction early = begunFor(invocation.getMethod(),
 				Objects.requireNonNull(invocation.getThis()).getClass());
 		if (early == null) {
 			return this.delegate.invoke(invocation);
 		}
 		Observed observed = new Observed(invocation, early, new AtomicBoolean());
+		if (early.isDeclaredNew()) {
+			return join(observed);
+		}
 		try {
 			return this.delegate.invoke(observed);
 		}
@@ -40,12 +52,16 @@ final class JoiningInterceptor extends TransactionInterceptor {
 			if (observed.started().get()) {
 				throw ex;
 			}
-			// The early transaction already is the scope that NESTED asks for
-			TransactionInfo current = Objects.requireNonNull(currentTransactionInfo());
-			return new TransactionInterceptor((TransactionManager) current.getTransactionManager(),
-					(method, type) -> early.joining())
-				.invoke(observed);
+			return join(observed);
 		}
+	}
+
+	/** The early transaction already is the scope that the method asks for. */
+	private static @Nullable Object join(Observed observed) throws Throwable {
+		TransactionInfo current = Objects.requireNonNull(currentTransactionInfo());
+		return new TransactionInterceptor((TransactionManager) current.getTransactionManager(),
+				(method, type) -> observed.early().joining())
+			.invoke(observed);
 	}
 
 	private record Observed(MethodInvocation call, EarlyTransaction early,

@@ -199,9 +199,10 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 					: executeAdded(run, this.store.add(run), work, skipped);
 		}
 		RivalSearch rival = this.history.preventing(job, period);
+		boolean suspends = job.repeatFailed() && this.store.suspendsCaller(call);
 		// Most calls of a polled job end here, without a transaction
-		LockRun settled = Optional.ofNullable(rival.in(this.store, name))
-			.orElseGet(() -> beforeFirstTick(name, job, period));
+		LockRun settled = Optional.ofNullable(suspends ? null : rival.in(this.store, name))
+			.orElseGet(() -> beforeFirstTick(name, job, period, suspends));
 		if (settled != null) {
 			return skipped.apply(settled);
 		}
@@ -211,18 +212,18 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	}
 
 	/** Return a substitute for a run if a new job leaves a period out. */
-	private @Nullable LockRun beforeFirstTick(String name, OnceJob job, RunPeriod period) {
+	private @Nullable LockRun beforeFirstTick(String name, OnceJob job, RunPeriod period, boolean suspends) {
 		if (!job.fromNextTick()) {
 			return null;
 		}
 		LockRun first = this.starts.of(job);
-		return (period.begin().toInstant().isBefore(first.startedAt()) && !hasRun(name, period))
+		return (period.begin().toInstant().isBefore(first.startedAt()) && !hasRun(name, period, suspends))
 				? period.run(name, Outcome.MISSED, first.instance(), first.startedAt()).run() : null;
 	}
 
 	/** The first query usually suffices, and starts no snapshot. */
-	private boolean hasRun(String name, RunPeriod period) {
-		return !this.store.latestPeriods(name, period.end().toInstant(), 1).isEmpty()
+	private boolean hasRun(String name, RunPeriod period, boolean suspends) {
+		return (!suspends && !this.store.latestPeriods(name, period.end().toInstant(), 1).isEmpty())
 				|| !this.store.latest(name, 1).isEmpty();
 	}
 

@@ -67,6 +67,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -177,6 +178,21 @@ abstract class WorkOnceContract {
 			results.add(result.get(30, TimeUnit.SECONDS));
 		}
 		assertThat(results).filteredOn(Objects::nonNull).containsExactly(id);
+		assertThat(done(id)).isOne();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "jdbc", "transaction" })
+	void newTransactionCommitsWithItsRecordAlthoughTheCallerRollsBack(String backend) {
+		ConfigurableApplicationContext instance = instance(backend, "lock.correctness.backend=" + backend);
+		Jobs jobs = instance.getBean(Jobs.class);
+		int id = newId();
+		new TransactionTemplate(instance.getBean(PlatformTransactionManager.class)).executeWithoutResult((caller) -> {
+			assertThat(jobs.inNewTransaction(id)).isEqualTo(id);
+			assertThat(jobs.inNewTransaction(id)).isNull();
+			caller.setRollbackOnly();
+		});
+		assertThat(jobs.inNewTransaction(id)).isNull();
 		assertThat(done(id)).isOne();
 	}
 
@@ -522,6 +538,14 @@ abstract class WorkOnceContract {
 		@DistributedLock(key = "year:#{#id}", mode = LockMode.CORRECTNESS, once = YEARLY, onBusy = OnBusy.SKIP)
 		Integer closeYear(int id, Work work) throws Exception {
 			return work(id, work);
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "new:#{#id}", mode = LockMode.CORRECTNESS, once = "365d", waitTime = "20s",
+				onBusy = OnBusy.SKIP)
+		Integer inNewTransaction(int id) {
+			this.jdbc.update("INSERT INTO done VALUES (?)", id);
+			return id;
 		}
 
 		/** Without a transaction of its own. */
