@@ -63,6 +63,7 @@
 		<properties-plugin.version>1.2.1</properties-plugin.version>
 		<shedlock.version>7.10.1</shedlock.version>
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
+		<spring-modulith.version>2.1.1</spring-modulith.version>
 		<spring-retry.version>2.0.12</spring-retry.version>
 		<!-- @InlineMe would be a dependency of every user -->
 		<error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:InlineMeSuggester:OFF -XepExcludedPaths:${lint.excluded}</error-prone>

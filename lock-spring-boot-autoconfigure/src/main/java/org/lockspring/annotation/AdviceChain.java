@@ -43,7 +43,8 @@ final class AdviceChain implements Position.Selection {
 			if (LockAdvisors.isTransactional(advisors[i].getAdvice())) {
 				proxy.addAdvisor(i, chain.inner(Kind.TRANSACTION));
 			}
-			else if (LockAdvisors.isAuthorizing(advisors[i].getAdvice())) {
+			else if (LockAdvisors.isAuthorizing(advisors[i].getAdvice())
+					|| LockAdvisors.isRecordingDelivery(advisors[i].getAdvice())) {
 				proxy.addAdvisor(i + 1, new Position(Kind.LOCK, placed, chain));
 			}
 		}

@@ -14,7 +14,8 @@ import org.springframework.aop.target.EmptyTargetSource;
  * The way of one method's calls through the advice of its proxy. The application's advice
  * keeps its order, and the library fits in between:
  * <ul>
- * <li>Leases follow authorization, and precede all other advice.</li>
+ * <li>Leases follow authorization and the advice that records a delivery, and precede all
+ * other advice.</li>
  * <li>A transaction of the library begins where {@code @Transactional} begins it. For a
  * method without one, that is behind all advice, as its own transactions would.</li>
  * <li>Only a call that reaches the method leaves a trace.</li>
@@ -59,7 +60,7 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 		return new CallPath((Position) passed.get(lock), subscription, transaction, start, transactional);
 	}
 
-	/** Return the last position of a lock that only authorization precedes. */
+	/** Return the last position of a lock that only those kinds of advice precede. */
 	private static int findLock(LockedMethod method, List<Advisor> passed) {
 		int lock = 1;
 		boolean authorized = false;
@@ -71,6 +72,10 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 			else if (LockAdvisors.isAuthorizing(advisor.getAdvice())) {
 				authorized = true;
 			}
+			else if (LockAdvisors.isRecordingDelivery(advisor.getAdvice()) && !maySkip(method)) {
+				// It must see a busy lock, but would record a skipped call as complete
+				authorized = true;
+			}
 			else {
 				break;
 			}
@@ -80,8 +85,11 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 
 	/** Spring Security would fail on the empty result of a skipped call. */
 	private static boolean examinesSkippedResult(LockedMethod method) {
-		return method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP || lock.leader() != null)
-				&& AFTER_AUTHORIZATION.stream().anyMatch(method::isAnnotatedWith);
+		return maySkip(method) && AFTER_AUTHORIZATION.stream().anyMatch(method::isAnnotatedWith);
+	}
+
+	private static boolean maySkip(LockedMethod method) {
+		return method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP || lock.leader() != null);
 	}
 
 	/** Return the last position among some advisors, if advice precedes it. */

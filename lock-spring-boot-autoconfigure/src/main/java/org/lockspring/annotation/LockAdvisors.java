@@ -54,6 +54,14 @@ final class LockAdvisors {
 		return advice.getClass().getName().startsWith("org.springframework.security.");
 	}
 
+	/**
+	 * Return whether an advice records the outcome of an event's delivery, as that of the
+	 * optional Spring Modulith does. It only repeats failures that it has seen.
+	 */
+	static boolean isRecordingDelivery(Advice advice) {
+		return advice.getClass().getName().startsWith("org.springframework.modulith.events.support.Completion");
+	}
+
 	/** Return whether an advisor runs code of its own around a method. */
 	static boolean surrounds(Advisor advisor, LockedMethod method) {
 		// Spring Retry's advisor is an introduction too

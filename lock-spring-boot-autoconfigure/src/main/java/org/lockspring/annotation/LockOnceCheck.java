@@ -50,6 +50,7 @@ final class LockOnceCheck {
 			}
 			if (job.repeatFailed()) {
 				runs.validate(method.method(), method.type());
+				checkSkippedEvents(method, lock, mistakes);
 			}
 			else if (beanFactory.getBean(LockBackends.class).transactions() != null) {
 				throw method.refuse(
@@ -67,6 +68,15 @@ final class LockOnceCheck {
 				runs.watch(job.name(), job);
 			}
 		});
+	}
+
+	private static void checkSkippedEvents(LockedMethod method, PlannedLock lock, LockMistakes mistakes) {
+		if (lock.onBusy() == OnBusy.SKIP && EventListeners.isRedelivered(method)) {
+			mistakes.report(method + " onBusy",
+					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP. A void listener still skips work that is done; one with a result or an "
+							+ "Acknowledgment throws WorkAlreadyDoneException to its error handler");
+		}
 	}
 
 	/** Runs are remembered by key, and not by method. */

@@ -196,7 +196,7 @@ final class LockedCall {
 			return this.method.skipped();
 		});
 		LockRun run = this.found;
-		if (run != null && lock.onBusy() == OnBusy.THROW) {
+		if (run != null && lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method)) {
 			WorkAlreadyDoneException refusal = new WorkAlreadyDoneException(run);
 			this.done = refusal;
 			throw refusal;

@@ -71,10 +71,10 @@ class DocumentationTests {
 	private static final Pattern PROPERTIES = Pattern.compile("(?m)^\\| (`[^|]*`) \\|");
 
 	/**
-	 * Every example is a complete file, except on the pages about fencing: other tests
-	 * contain those, and run them. {@code .ci/quick-start} runs the README's. The others
-	 * and {@code example.Application} are one application, which the examples that are
-	 * tests start.
+	 * Every example is a complete file, except on the pages about fencing and events:
+	 * other tests contain those, and run them. {@code .ci/quick-start} runs the README's.
+	 * The others and {@code example.Application} are one application, which the examples
+	 * that are tests start.
 	 */
 	@Test
 	void javaExamplesCompileAndTheirTestsPass() throws Exception {
@@ -241,7 +241,8 @@ class DocumentationTests {
 		Pattern block = Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$");
 		List<String> blocks = new ArrayList<>();
 		for (Path page : pages()) {
-			boolean runElsewhere = page.endsWith("../README.md") || page.getFileName().toString().startsWith("fencing");
+			boolean runElsewhere = page.endsWith("../README.md")
+					|| page.getFileName().toString().matches("(fencing.*|events)[.]md");
 			if (!language.equals("java") || !runElsewhere) {
 				block.matcher(Files.readString(page)).results().forEach((match) -> blocks.add(match.group(1)));
 			}
