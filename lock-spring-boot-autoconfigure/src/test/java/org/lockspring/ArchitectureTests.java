@@ -77,6 +77,8 @@ class ArchitectureTests {
 
 	private static final String DATA_SOURCES = "internal.jdbc";
 
+	private static final String REDISSON = "internal.redisson";
+
 	/** What the code for both lines of Spring Boot shares. */
 	private static final String BOOT = "internal.boot";
 
@@ -91,7 +93,7 @@ class ArchitectureTests {
 	 * They do not know each other.
 	 */
 	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "memory");
+			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "memory", REDISSON);
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -120,6 +122,7 @@ class ArchitectureTests {
 					Set.of("web")),
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate")),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
+			Map.entry(List.of("org.redisson.."), Set.of(REDISSON)),
 			Map.entry(List.of("net.javacrumbs.."), Set.of("shedlock")));
 
 	/**
@@ -348,6 +351,9 @@ class ArchitectureTests {
 			}
 			if (entrance.equals("memory")) {
 				below.add("backend"); // a store, whose faults also end leases
+			}
+			if (entrance.equals(REDISSON)) {
+				below.add("backend"); // it decorates the stores
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);

@@ -68,7 +68,7 @@ import org.springframework.util.StringUtils;
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
 		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LocalTransactionConfiguration.class,
 		LockRunConfiguration.class, LockMistakeConfiguration.class, DeprecatedPropertiesConfiguration.class,
-		LockBeanAliases.class })
+		RedissonConfiguration.class, LockBeanAliases.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -145,9 +145,12 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	@ConditionalOnMissingBean(LockOperations.class)
 	LockTemplate distributedLockTemplate(LockBackends backends, LockSettings settings,
 			ObjectProvider<LeaseParticipant> participants, Environment environment, ApplicationEventPublisher events,
-			@Qualifier("lockRenewalExecutor") ObjectProvider<Executor> ownRenewals) {
-		return new LockTemplate(backends, settings, participants.orderedStream().toList(),
-				ownRenewals.getIfAvailable(() -> renewals(environment)), events::publishEvent);
+			@Qualifier("lockRenewalExecutor") ObjectProvider<Executor> ownRenewals,
+			ObjectProvider<TemplateBackends> decorated) {
+		TemplateBackends own = decorated.getIfAvailable();
+		return new LockTemplate((own != null) ? own.decorator().apply(backends) : backends, settings,
+				participants.orderedStream().toList(), ownRenewals.getIfAvailable(() -> renewals(environment)),
+				events::publishEvent);
 	}
 
 	/**

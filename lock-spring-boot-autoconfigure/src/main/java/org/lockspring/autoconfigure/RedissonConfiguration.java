@@ -1,0 +1,83 @@
+package org.lockspring.autoconfigure;
+
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockSettings;
+import org.lockspring.internal.redisson.RedissonLocks;
+import org.redisson.api.RedissonClient;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+/**
+ * Adds Redisson's RLock to each lock. Where that is impossible, the application does not
+ * start: it would ignore the locks of old instances.
+ */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnLocksEnabled
+@ConditionalOnSwitch(name = RedissonConfiguration.COMPATIBLE)
+@EnableConfigurationProperties(LockRedissonProperties.class)
+class RedissonConfiguration implements AopInfrastructureBean {
+
+	static final String COMPATIBLE = "lock.redisson.compatible";
+
+	private static final String KEEP = " until no old instance runs, then remove it together with the property";
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(RedissonClient.class)
+	static class WithRedisson implements AopInfrastructureBean {
+
+		@Bean
+		RedissonLocks distributedLockRedissonLocks(ObjectProvider<RedissonClient> clients, LockSettings settings,
+				LockRedissonProperties properties, LockMistakes mistakes) {
+			RedissonClient client = clients.getIfUnique();
+			if (client == null) {
+				throw clients.stream().findAny().isEmpty()
+						? new InvalidLockDefinitionException(COMPATIBLE, "the application has no RedissonClient bean",
+								"Keep the bean" + KEEP)
+						: new InvalidLockDefinitionException(COMPATIBLE,
+								"the application has several RedissonClient beans",
+								"Mark the one that old instances use for their locks as @Primary");
+			}
+			return new RedissonLocks(client, settings.namespace(), properties.namePrefix(), mistakes);
+		}
+
+		@Bean
+		TemplateBackends distributedLockRedissonBackends(RedissonLocks locks, LockBackends backends,
+				BeanFactory beanFactory) {
+			if (backends.transactions() != null) {
+				throw new InvalidLockDefinitionException(COMPATIBLE,
+						"the locks of the backend 'transaction' are row locks without a lease, so nothing would "
+								+ "renew or release an RLock with them",
+						"Set lock.correctness.backend to 'jdbc' or 'redis'");
+			}
+			if (!beanFactory.containsBean("distributedLockTemplate")) {
+				throw new InvalidLockDefinitionException(COMPATIBLE,
+						"the application has its own LockOperations bean, whose locks would not hold an RLock",
+						"Remove that bean, and use the auto-configured LockTemplate");
+			}
+			return new TemplateBackends(locks::addTo);
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnMissingClass("org.redisson.api.RedissonClient")
+	static class WithoutRedisson implements AopInfrastructureBean {
+
+		@Bean
+		TemplateBackends distributedLockMissingRedisson() {
+			throw new InvalidLockDefinitionException(COMPATIBLE, "Redisson is not on the class path",
+					"Keep the dependency org.redisson:redisson" + KEEP);
+		}
+
+	}
+
+}
