@@ -55,7 +55,7 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 				&& method.method().getDeclaringClass().isAssignableFrom(method.type());
 		Position transaction = (!method.isReactive() && (transactional || hasTarget)) ? behindAdvice(outsideTransaction)
 				: null;
-		Position start = (hasTarget && (method.hasTokens() || method.hasMinHold()))
+		Position start = (hasTarget && (method.hasTokens() || method.hasMinHold() || method.hasKeyFromBean()))
 				? behindAdvice(inside.stream().filter((advisor) -> !isTransactional(advisor)).toList()) : null;
 		return new CallPath((Position) passed.get(lock), subscription, transaction, start, transactional);
 	}

@@ -51,6 +51,9 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 	private static final Pattern PROPERTY = Pattern
 		.compile("(?<!\\w)\\$\\(?([A-Za-z_][\\w.-]*)\\)?|\\{([A-Za-z_][\\w.-]*)(:[^{}]*)?}");
 
+	/** A call is no address, although both have an {@code @} and a dot. */
+	private static final Pattern BEAN = Pattern.compile("(?<![\\w{])\\{?(@(\\w+)\\.\\w+\\(\\))}?");
+
 	static List<String> names(Method method) {
 		String[] names = new DefaultParameterNameDiscoverer().getParameterNames(method);
 		return (names != null) ? Arrays.stream(names).map(String::valueOf).toList() : List.of();
@@ -113,7 +116,7 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 	private void report(String text, String corrected, String intention) {
 		if (!corrected.equals(text)) {
 			String consequence = corrected.contains("#{#") ? "so calls with different arguments share one key"
-					: "and no property is inserted";
+					: corrected.contains("#{@") ? "and no bean is called" : "and no property is inserted";
 			this.mistakes.report(this.subject, "the text of \"%s\" is taken literally, %s".formatted(text, consequence),
 					"Write \"%s\". %s".formatted(corrected, intention));
 		}
@@ -125,7 +128,9 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 	 * @param used the expressions of the key; a parameter in them is not forgotten
 	 */
 	private String withMarked(String text, String used) {
-		String marked = replace(MARKED, text, (match) -> {
+		String beans = replace(BEAN, text, (match) -> this.placeholders.beanFactory().containsBean(match.group(2))
+				? "#{" + match.group(1) + "}" : null);
+		String marked = replace(MARKED, beans, (match) -> {
 			String path = parameter(firstGroup(match));
 			return (path == null || Pattern.compile("#" + Pattern.quote(path) + "\\b").matcher(used).find()) ? null
 					: "#{#" + path + "}";

@@ -59,8 +59,9 @@ public @interface DistributedLock {
 	 * <p>
 	 * Expressions can use the parameters, by the names in the annotated method or as
 	 * {@code #p0} or {@code #a0}, and {@code #root.method}, {@code #root.methodName},
-	 * {@code #root.target}, {@code #root.targetClass} and {@code #root.args}, but no
-	 * beans. A collection or an array results in one lock for each element, and the
+	 * {@code #root.target}, {@code #root.targetClass} and {@code #root.args}. They can
+	 * call beans, as in {@code @tenants.current()}. Arguments and results are never
+	 * evaluated. A collection or an array results in one lock for each element, and the
 	 * method needs all of them. A null or blank key, or a value without a stable text
 	 * form, causes a {@link org.lockspring.LockKeyException}.
 	 * <p>

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 import org.lockspring.LockMode;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.CallerContext;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockOperations;
@@ -23,6 +24,8 @@ final class LockBeans {
 
 	private final OnceCalls once;
 
+	private final Supplier<LockMistakes> mistakes;
+
 	LockBeans(BeanFactory beanFactory) {
 		this.operations = SingletonSupplier.of(() -> beanFactory.getBean(LockOperations.class));
 		this.inTransactions = SingletonSupplier.of(() -> beanFactory.getBeanProvider(LockBackends.class)
@@ -31,6 +34,11 @@ final class LockBeans {
 				|| beanFactory.getBeanProvider(LocalTransactions.class).getIfAvailable() != null);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.once = new OnceCalls(beanFactory);
+		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+	}
+
+	LockMistakes mistakes() {
+		return this.mistakes.get();
 	}
 
 	LockOperations operations() {

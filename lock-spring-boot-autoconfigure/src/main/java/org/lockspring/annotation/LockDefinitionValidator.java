@@ -245,6 +245,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			DistributedLockAspect.requireWoven(methods().toList());
 		}
 		checkPermits(methods());
+		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods());
 		LockSenderCheck.check(this.beanFactory, methods());

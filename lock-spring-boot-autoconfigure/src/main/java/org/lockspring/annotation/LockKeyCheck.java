@@ -6,6 +6,7 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.LockKeyExpression.Root;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.expression.EvaluationException;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
@@ -61,12 +63,21 @@ final class LockKeyCheck {
 
 	private final Map<String, Class<?>> types = new HashMap<>();
 
+	private final ConfigurableBeanFactory beans;
+
+	/** The classes of the singletons in the key, which have no other members. */
+	private final Set<Class<?>> singletons = new HashSet<>();
+
+	private boolean usesBeans;
+
 	/**
 	 * Create a check of one key.
 	 * @param method the method whose parameters the key uses
 	 * @param names the names of its parameters; {@code null} if the class lacks them
 	 */
-	LockKeyCheck(String text, String subject, Method method, @Nullable String @Nullable [] names) {
+	LockKeyCheck(String text, String subject, Method method, @Nullable String @Nullable [] names,
+			ConfigurableBeanFactory beans) {
+		this.beans = beans;
 		this.text = text;
 		this.subject = subject;
 		this.types.put("root", Root.class);
@@ -101,7 +112,10 @@ final class LockKeyCheck {
 			return checkProperty(property.getName(), target);
 		}
 		if (node instanceof MethodReference method) {
-			checkMethod(method.getName(), target);
+			checkMethod(method.getName(), method.getChildCount(), target);
+		}
+		if (node instanceof BeanReference bean) {
+			return checkBean(bean.getName());
 		}
 		boolean compound = node instanceof CompoundExpression;
 		Class<?> inner = (node instanceof Projection || node instanceof Selection) ? null : scope;
@@ -116,6 +130,29 @@ final class LockKeyCheck {
 			return types.get(types.size() - 1);
 		}
 		return (node instanceof Operator operator) ? checkOperator(operator.getOperatorName(), types) : null;
+	}
+
+	/** Return whether the nodes that were checked refer to a bean. */
+	boolean usesBeans() {
+		return this.usesBeans;
+	}
+
+	/** Creates no bean, because a post-processor may be asking. */
+	private @Nullable Class<?> checkBean(String name) {
+		this.usesBeans = true;
+		if (!this.beans.containsBean(name)) {
+			throw refuse("there is no bean '" + name + "'",
+					"Write the name of a bean, or put literal text in single quotes");
+		}
+		if (!this.beans.containsSingleton(name) || this.beans.isCurrentlyInCreation(name)) {
+			return null;
+		}
+		Class<?> type = this.beans.getType(name, false);
+		// A factory bean only predicts the type of its product
+		if (type != null && !this.beans.isFactoryBean(name)) {
+			this.singletons.add(type);
+		}
+		return type;
 	}
 
 	/** A {@code +} needs a text or two numbers, and other arithmetic needs numbers. */
@@ -135,10 +172,6 @@ final class LockKeyCheck {
 	}
 
 	private void checkKind(SpelNode node) {
-		if (node instanceof BeanReference) {
-			throw refuse("it refers to a bean, " + node.toStringAST(), "Keys cannot use beans: compute the value "
-					+ "before the call and pass it as an argument, or put literal text in single quotes");
-		}
 		if (node instanceof FunctionReference) {
 			throw refuse("it calls the function " + node.toStringAST() + ", and there are none", CALLABLE);
 		}
@@ -172,7 +205,7 @@ final class LockKeyCheck {
 		boolean hidden = owner == Root.class && name.equals("methodName") && this.types.containsKey(name)
 				&& !this.text.contains("#root.methodName");
 		Class<?> type = (owner != null && !hidden) ? properties.type(owner, name) : null;
-		if (type == null && isCertain(owner)) {
+		if (type == null && owner != null && (isCertain(owner) || this.singletons.contains(owner))) {
 			if (owner != Root.class) {
 				throw refuseMember(owner, "property '" + name + "'");
 			}
@@ -187,7 +220,13 @@ final class LockKeyCheck {
 		return properties.type(owner, name) != null;
 	}
 
-	private void checkMethod(String name, @Nullable Class<?> owner) {
+	private void checkMethod(String name, int arguments, @Nullable Class<?> owner) {
+		if (owner != null && this.singletons.contains(owner)
+				&& Arrays.stream(owner.getMethods())
+					.noneMatch((method) -> method.getName().equals(name)
+							&& (method.isVarArgs() || method.getParameterCount() == arguments))) {
+			throw refuseMember(owner, "method %s() for %d argument(s)".formatted(name, arguments));
+		}
 		if (isCertain(owner)
 				&& Arrays.stream(owner.getMethods()).noneMatch((method) -> method.getName().equals(name))) {
 			throw (owner != Root.class) ? refuseMember(owner, "method " + name + "()")

@@ -16,9 +16,12 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockMistakes;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
+import org.springframework.expression.BeanResolver;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ParseException;
 import org.springframework.expression.ParserContext;
@@ -52,8 +55,10 @@ import org.springframework.util.StringUtils;
  * @param method the description of the locked method for messages
  * @param declaring the method whose parameter names the expression uses
  * @param expression the expression; {@code null} if the text itself is the key
+ * @param beans finds the beans that the expression uses; {@code null} if it uses none
  */
-record LockKeyExpression(String text, String method, Method declaring, @Nullable SpelNodeImpl expression) {
+record LockKeyExpression(String text, String method, Method declaring, @Nullable SpelNodeImpl expression,
+		@Nullable BeanResolver beans) {
 
 	/** A text without parameters, quotes, and references to beans. */
 	private static final Pattern LITERAL = Pattern.compile("[^@#'\"][^#'\"]*");
@@ -73,22 +78,25 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	 * @param mistakes receives the calls in which a part of the key is empty
 	 * @throws InvalidLockDefinitionException if the key would fail in every call
 	 */
-	static LockKeyExpression parse(String text, String method, Method declaring, LockMistakes mistakes) {
+	static LockKeyExpression parse(String text, String method, Method declaring, LockMistakes mistakes,
+			ConfigurableBeanFactory beans) {
 		String subject = method + " key";
 		if (!StringUtils.hasText(text)) {
 			throw new InvalidLockDefinitionException(subject, "there is no key",
 					"Name what to lock, for example key = \"'order:' + #id\"");
 		}
 		if (LITERAL.matcher(text).matches()) {
-			return new LockKeyExpression(text, method, declaring, null);
+			return new LockKeyExpression(text, method, declaring, null, null);
 		}
 		try {
 			String expression = text.contains("#{")
 					? concatenation(parser.parseExpression(text, ParserContext.TEMPLATE_EXPRESSION)) : text;
 			SpelNodeImpl node = (SpelNodeImpl) parser.parseRaw(expression).getAST();
-			new LockKeyCheck(text, subject, declaring, parameterNames.getParameterNames(declaring)).check(node,
-					Root.class, Root.class);
-			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, mistakes)));
+			LockKeyCheck check = new LockKeyCheck(text, subject, declaring, parameterNames.getParameterNames(declaring),
+					beans);
+			check.check(node, Root.class, Root.class);
+			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, mistakes)),
+					check.usesBeans() ? new BeanFactoryResolver(beans) : null);
 		}
 		catch (ParseException | IllegalStateException ex) {
 			throw new InvalidLockDefinitionException(subject,
@@ -164,6 +172,9 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(call, this.declaring, call.args(),
 				parameterNames);
 		shared.applyDelegatesTo(context);
+		if (this.beans != null) {
+			context.setBeanResolver(this.beans);
+		}
 		try {
 			return keys(this.expression.getValue(new ExpressionState(context)));
 		}
@@ -184,7 +195,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	/** Return this key as plain text if it is only a text in quotes. */
 	LockKeyExpression unquoted() {
 		return (this.expression instanceof StringLiteral)
-				? new LockKeyExpression(name(), this.method, this.declaring, null) : this;
+				? new LockKeyExpression(name(), this.method, this.declaring, null, null) : this;
 	}
 
 	/**

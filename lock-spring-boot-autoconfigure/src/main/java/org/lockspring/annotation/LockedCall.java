@@ -75,6 +75,9 @@ final class LockedCall {
 		this.outer = advised ? locks.stream().filter((lock) -> !beans.isInTransaction(lock)).toList() : locks;
 		this.inner = advised ? locks.stream().filter(beans::isInTransaction).toList() : List.of();
 		this.advice = (advised && !this.outer.isEmpty()) ? new PendingAdvice() : null;
+		if (path.start() != null && method.hasKeyFromBean()) {
+			new ChangedKeyCheck(method, planned, beans.mistakes()).attachTo((ProxyMethodInvocation) invocation);
+		}
 		if (advised) {
 			((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, this);
 		}
@@ -107,6 +110,7 @@ final class LockedCall {
 
 	private static @Nullable Object proceed(Position.Kind position, ProxyMethodInvocation invocation) throws Throwable {
 		if (position == Position.Kind.METHOD) {
+			ChangedKeyCheck.reached(invocation);
 			MethodStart.reached(invocation);
 		}
 		return invocation.proceed();

@@ -284,6 +284,15 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		};
 	}
 
+	boolean hasKeyFromBean() {
+		for (PlannedLock lock : this.locks) {
+			if (lock.key().beans() != null) {
+				return true;
+			}
+		}
+		return false;
+	}
+
 	boolean hasTokens() {
 		for (PlannedLock lock : this.locks) {
 			if (lock.request().mode() == LockMode.CORRECTNESS) {

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +93,15 @@ final class LockedMethods {
 		return locked;
 	}
 
+	/** Check the keys again, now that the classes of their beans are known. */
+	void checkBeans(LockedMethod method) {
+		Stream.concat(method.locks().stream(), method.senderLocks().stream())
+			.map(PlannedLock::key)
+			.filter((key) -> key.beans() != null)
+			.forEach((key) -> LockKeyExpression.parse(key.text(), key.method(), key.declaring(), this.mistakes.get(),
+					this.beanFactory));
+	}
+
 	private static boolean isHeldBySender(MergedAnnotation<DistributedLock> declaration) {
 		MergedAnnotation<?> source = declaration.getMetaSource();
 		return source != null && source.getType() == RequiresFencingToken.class;
@@ -128,7 +138,7 @@ final class LockedMethods {
 				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.mistakes.get());
 		check.checkPlaceholders(declared);
 		LockKeyExpression key = LockKeyExpression.parse(resolve(subject + " key", declared), subject, declaring,
-				this.mistakes.get());
+				this.mistakes.get(), this.beanFactory);
 		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);
 		return election ? key.unquoted() : key;
 	}

@@ -17,6 +17,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -199,7 +200,7 @@ class LockKeyTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "@bean", "@keyNames.forTenant(#id)", "'a' + @bean.name", "a#{@bean}", "&@bean + #id",
 			"@keyNames.daily()" })
-	void beansAreRefused(String key) {
+	void unknownBeansAreRefused(String key) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> parse(key));
 	}
 
@@ -240,7 +241,8 @@ class LockKeyTests {
 			""")
 	void expressionThatAlwaysFailsIsRefusedWithTheFix(String key, String problem, String remedy) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
-			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new LockMistakes(OnMistake.WARN)))
+			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new LockMistakes(OnMistake.WARN),
+					new DefaultListableBeanFactory()))
 			.satisfies((ex) -> assertThat(ex.getProblem()).contains(problem))
 			.satisfies((ex) -> assertThat(ex.getRemedy()).contains(remedy));
 	}
@@ -252,8 +254,8 @@ class LockKeyTests {
 			"#uuid + ':' + #n", "-#n", "'a' + #n * 2", "#maybe?.anything", "#names.length", "#root.targetClass.name",
 			"T(java.time.DayOfWeek).MONDAY", "#name.bytes.length", "#name == 'a' ? 1 - #n : 2" })
 	void expressionThatMayWorkIsAccepted(String key) {
-		assertThatNoException()
-			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new LockMistakes(OnMistake.WARN)));
+		assertThatNoException().isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"),
+				new LockMistakes(OnMistake.WARN), new DefaultListableBeanFactory()));
 	}
 
 	@ParameterizedTest
@@ -272,7 +274,8 @@ class LockKeyTests {
 	}
 
 	private static LockKeyExpression parse(String key) {
-		return LockKeyExpression.parse(key, METHOD, method("call"), new LockMistakes(OnMistake.WARN));
+		return LockKeyExpression.parse(key, METHOD, method("call"), new LockMistakes(OnMistake.WARN),
+				new DefaultListableBeanFactory());
 	}
 
 	private static Method method(String name) {
