@@ -339,6 +339,16 @@ class RedissonDeploymentTests {
 	}
 
 	@Test
+	void hashThatTheMethodWritesUnderTheNameSurvivesTheRelease() {
+		RedisServer redis = RedisServer.shared();
+		this.instance.run((context) -> {
+			locks(context).execute(this.request, (lease) -> redis.command("HSET", this.key, "item", "3"));
+			await().until(() -> Long.valueOf(-1).equals(redis.command("PTTL", this.key)));
+			assertThat(old.<String, String>getMap(this.key, StringCodec.INSTANCE).readAllMap()).hasSize(1).containsEntry("item", "3");
+		});
+	}
+
+	@Test
 	void permitsHoldAnRLockEachAndAreReported() {
 		this.instance.run((context) -> {
 			try (LockLease one = locks(context).acquireDetached(this.request.withPermits(2));

@@ -59,7 +59,7 @@ final class RedissonBackend implements LockBackend {
 			return CompletableFuture.completedFuture(BUSY);
 		}
 		RedissonHold won = (wait != null) ? wait.take() : null;
-		RedissonHold hold = (won != null) ? won : new RedissonHold(this.client.getLock(name), this.blocking);
+		RedissonHold hold = (won != null) ? won : new RedissonHold(this.client, name, this.blocking);
 		return RedissonEntry.send(() -> this.store.acquire(attempt)).whenComplete((answer, ex) -> {
 			if (won != null && !(answer instanceof Acquisition.Granted)) {
 				var unused = won.release();

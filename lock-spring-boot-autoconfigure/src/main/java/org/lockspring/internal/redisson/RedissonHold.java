@@ -9,11 +9,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
+import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.redisson.api.RLock;
 import org.redisson.api.RLockAsync;
+import org.redisson.api.RMap;
+import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisException;
+import org.redisson.client.codec.StringCodec;
 
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ClassUtils;
@@ -31,6 +35,11 @@ final class RedissonHold {
 
 	private final RLock lock;
 
+	/** The hash that Redisson keeps for the lock, with one field for its holder. */
+	private final RMap<String, String> fields;
+
+	private final String client;
+
 	private final Executor blocking;
 
 	/** A lease is not bound to a thread, and no thread has a negative id. */
@@ -38,12 +47,12 @@ final class RedissonHold {
 
 	private final AtomicReference<CompletableFuture<?>> latest = new AtomicReference<>(CompletableFuture.allOf());
 
-	/**
-	 * Create a holder that holds nothing yet.
-	 * @param lock an object that no other holder uses, because it remembers a lease time
-	 */
-	RedissonHold(RLock lock, Executor blocking) {
-		this.lock = lock;
+	/** Create a holder that holds nothing yet. */
+	RedissonHold(RedissonClient client, String name, Executor blocking) {
+		// No other holder may use this object, because it remembers a lease time
+		this.lock = client.getLock(name);
+		this.fields = client.getMap(name, StringCodec.INSTANCE);
+		this.client = client.getId();
 		this.blocking = blocking;
 	}
 
@@ -73,7 +82,21 @@ final class RedissonHold {
 	}
 
 	CompletableFuture<Ownership> release() {
-		return inTurn(() -> ownership(unlockAll()));
+		return inTurn(() -> ownership(falseIfNotOurs(this.fields.sizeAsync().thenApply((size) -> size > 1))
+			.thenCompose((shared) -> shared ? leaveOtherData() : unlockAll())));
+	}
+
+	/** Redisson would delete the whole hash, with the fields of the application. */
+	private CompletableFuture<Boolean> leaveOtherData() {
+		return this.fields.fastRemoveAsync(this.client + ":" + this.id)
+			.toCompletableFuture()
+			.thenCompose((removed) -> ifSo(removed > 0, () -> {
+				this.blocking.execute(() -> LogFactory.getLog(RedissonHold.class)
+					.error("The application has written to a Redis hash that has the name of a lock's RLock "
+							+ "(lock.redisson.compatible). The data is kept, and the lock is busy while it exists. "
+							+ "Choose another key for the lock"));
+				return this.fields.clearExpireAsync().toCompletableFuture().thenApply((cleared) -> true);
+			}));
 	}
 
 	/**
