@@ -21,6 +21,7 @@ import org.lockspring.core.LockRegistry;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockShutdown;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.internal.boot.RedisAddress;
 import org.lockspring.memory.MemoryLockBackend;
@@ -179,6 +180,13 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	LockShutdown distributedLockShutdown(LockTemplate template, ObjectProvider<LifecycleProperties> lifecycle) {
 		return new LockShutdown(template,
 				lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase());
+	}
+
+	@Bean
+	@ConditionalOnMissingBean
+	NamedLocks distributedLockNamedLocks(LockBackends backends, LockSettings settings,
+			ObjectProvider<LeaseParticipant> participants) {
+		return new NamedLocks(backends, settings, participants.orderedStream().toList());
 	}
 
 	@Bean

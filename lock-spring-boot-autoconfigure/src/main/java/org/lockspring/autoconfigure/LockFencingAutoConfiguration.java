@@ -107,6 +107,11 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		return new CallbackFailures();
 	}
 
+	@Bean
+	NamedReleases distributedLockNamedReleases() {
+		return new NamedReleases();
+	}
+
 	/**
 	 * Configures a guard for the database of the application. The claim of a fencing
 	 * token then becomes part of every transaction. Locks that belong to a transaction

@@ -16,6 +16,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.NamedLockListener;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -27,7 +28,8 @@ import org.springframework.util.MultiValueMap;
  * that its holders do not exclude each other. Annotations are compared at startup. A call
  * is compared with recent calls of this process, which a fixed table remembers.
  */
-final class ModeConflictCheck implements LeaseParticipant, SmartInitializingSingleton, AopInfrastructureBean {
+final class ModeConflictCheck
+		implements LeaseParticipant, NamedLockListener, SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final int SLOTS = 1024;
 
@@ -115,6 +117,13 @@ final class ModeConflictCheck implements LeaseParticipant, SmartInitializingSing
 	public void locked(LockLease lease) {
 		if (this.separate) {
 			compare(LockRequest.of(lease.key()).withMode(LockMode.CORRECTNESS));
+		}
+	}
+
+	@Override
+	public void holding(String key, String name) {
+		if (this.separate) {
+			compare(LockRequest.of(key).withCaller("NamedLocks"));
 		}
 	}
 

@@ -149,6 +149,26 @@ public interface LockBackend {
 	}
 
 	/**
+	 * Return whether the store can keep a lock for a name. Its entries must outlive their
+	 * process, {@link #acquire} must restart the ttl of the same owner's entry, and
+	 * {@link #find}, {@link #resume} and {@link #delete} must work.
+	 * @return {@code false} by default
+	 */
+	default boolean supportsNamedLocks() {
+		return false;
+	}
+
+	/**
+	 * Return an entry in EFFICIENCY that any process may have created. Sends no request.
+	 * @param lock the lock, as {@link #find} has returned it
+	 * @return the entry, whose requests compare that owner
+	 * @throws UnsupportedOperationException if the store has no named locks
+	 */
+	default LockEntry resume(StoredLock lock) {
+		throw new UnsupportedOperationException("The backend '" + name() + "' has no named locks");
+	}
+
+	/**
 	 * Make all later tokens of a lock larger than a number. If another holder has
 	 * acquired the lock meanwhile, it may lose the lock.
 	 * @param name the full name of the lock

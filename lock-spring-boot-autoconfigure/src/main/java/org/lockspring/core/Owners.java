@@ -62,6 +62,11 @@ final class Owners implements Supplier<String> {
 	/** Return the holder that an owner names. */
 	static LockHolder holder(String owner, @Nullable Duration remaining) {
 		Duration left = (remaining != null) ? remaining.truncatedTo(ChronoUnit.MILLIS) : null;
+		String name = NamedOwner.name(owner);
+		if (name != null) {
+			return new LockHolder(LockHolder.UNKNOWN, null, left, name,
+					(left != null) ? Instant.now().plus(left) : null);
+		}
 		Matcher matcher = OWNER.matcher(owner);
 		return matcher.matches() ? new LockHolder(matcher.group(1), Instant.parse(matcher.group(2)), left)
 				: new LockHolder(LockHolder.UNKNOWN, null, left);

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -206,6 +207,17 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
 		return table("The holders of locks are not known").findAll(prefix, limit);
+	}
+
+	@Override
+	public boolean supportsNamedLocks() {
+		return true;
+	}
+
+	@Override
+	public LockEntry resume(StoredLock lock) {
+		return new LockTable.Entry(table("Lock " + lock.name() + " could not be extended"), lock.toAttempt(),
+				Objects.requireNonNull(lock.token()), false);
 	}
 
 	@Override

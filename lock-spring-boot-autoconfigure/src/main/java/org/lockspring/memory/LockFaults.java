@@ -12,6 +12,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
@@ -83,11 +84,17 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	/**
 	 * Take a lock away from its current holders. If there are none, the next caller loses
 	 * it right after the acquisition, and its code runs with an invalid lease. Later
-	 * callers are not affected, so a retry succeeds.
+	 * callers are not affected, so a retry succeeds. A named lock ends as if it had
+	 * expired.
 	 * @param key the key of the lock, with its expressions evaluated
 	 */
 	public void lose(String key) {
 		String checked = LockRequest.of(key).key();
+		HeldLocks stored = new HeldLocks(new LockBackends(this.backend, null), this.settings);
+		HeldLocks.HeldLock named = stored.find(checked).filter((lock) -> lock.holder().name() != null).orElse(null);
+		if (named != null && stored.release(checked, named.owner())) {
+			return;
+		}
 		List<ManagedLease> holders;
 		synchronized (this.leases) {
 			holders = this.leases.stream().filter((lease) -> lease.key().equals(checked) && lease.isValid()).toList();

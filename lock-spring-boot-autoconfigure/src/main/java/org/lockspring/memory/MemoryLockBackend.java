@@ -128,6 +128,16 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	}
 
 	@Override
+	public boolean supportsNamedLocks() {
+		return true;
+	}
+
+	@Override
+	public LockEntry resume(StoredLock lock) {
+		return new Entry(this.entries, this.clock, lock.name(), lock.owner(), null);
+	}
+
+	@Override
 	public CompletionStage<Boolean> delete(StoredLock lock) {
 		return new Entry(this.entries, this.clock, lock.name(), lock.owner(), null).release()
 			.thenApply((found) -> found == Ownership.HELD);

@@ -193,6 +193,16 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 	}
 
 	@Override
+	public boolean supportsNamedLocks() {
+		return true;
+	}
+
+	@Override
+	public LockEntry resume(StoredLock lock) {
+		return new RedisEntry(this.commands, this.channels, lock.toAttempt(), null);
+	}
+
+	@Override
 	public CompletionStage<Boolean> delete(StoredLock lock) {
 		return withdraw(lock.toAttempt());
 	}

@@ -14,6 +14,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.NamedLockListener;
 import org.redisson.api.RedissonClient;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -23,7 +24,7 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
  * Adds an RLock to the locks of a template, and reports what that cannot protect. The
  * template needs this object as a participant, and the backends from {@link #addTo}.
  */
-public final class RedissonLocks implements LeaseParticipant, AopInfrastructureBean {
+public final class RedissonLocks implements LeaseParticipant, NamedLockListener, AopInfrastructureBean {
 
 	private static final String REWRITE = "Rewrite all code that uses an RLock of this name in the same version";
 
@@ -77,6 +78,13 @@ public final class RedissonLocks implements LeaseParticipant, AopInfrastructureB
 							+ "(lock.redisson.compatible)",
 					REWRITE);
 		}
+	}
+
+	@Override
+	public void holding(String key, String name) {
+		throw new InvalidLockDefinitionException("lock.redisson.compatible",
+				"a named lock (NamedLocks) has no RLock, so it would not exclude old instances",
+				"Use named locks after the deployment, when you have removed the property");
 	}
 
 	private boolean isHeldByCurrentThread(String key) {
