@@ -79,6 +79,8 @@ class ArchitectureTests {
 
 	private static final String REDISSON = "internal.redisson";
 
+	private static final String SUBMISSION = "internal.submission";
+
 	/** What the code for both lines of Spring Boot shares. */
 	private static final String BOOT = "internal.boot";
 
@@ -119,7 +121,7 @@ class ArchitectureTests {
 			Map.entry(List.of("io.micrometer.common..", "io.micrometer.observation.."), Set.of("observation")),
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
-					Set.of("web")),
+					Set.of("web", SUBMISSION)),
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate")),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
 			Map.entry(List.of("org.redisson.."), Set.of(REDISSON)),
@@ -314,8 +316,8 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", STATE, DATA_SOURCES, "core", "leader",
-				"once", "assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", SUBMISSION, STATE, DATA_SOURCES, "core",
+				"leader", "once", "assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -325,6 +327,7 @@ class ArchitectureTests {
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
 		layers = layers.whereLayer(STATE).mayOnlyAccessLayers("root", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers("sql", STATE, "root", "internal");
+		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing", "internal");
 		for (String library : LIBRARIES) {
@@ -354,6 +357,9 @@ class ArchitectureTests {
 			}
 			if (entrance.equals(REDISSON)) {
 				below.add("backend"); // it decorates the stores
+			}
+			if (entrance.equals("annotation")) {
+				below.add(SUBMISSION);
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);

@@ -6,6 +6,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -58,9 +59,21 @@ final class LockDeclarations {
 	 * Find the annotations.
 	 * @param method the called method, of a class or an interface
 	 * @param targetClass the class that it is called on
-	 * @return the annotations of one place; empty if the method is not locked
+	 * @return the annotations of one place, and those that reject duplicates, which hide
+	 * no other lock; empty if the method is not locked
 	 */
 	static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass) {
+		return Stream.concat(find(method, targetClass, false).stream(), find(method, targetClass, true).stream())
+			.toList();
+	}
+
+	static boolean rejectsDuplicates(MergedAnnotation<DistributedLock> declaration) {
+		MergedAnnotation<?> source = declaration.getMetaSource();
+		return source != null && source.getType() == RejectDuplicates.class;
+	}
+
+	private static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass,
+			boolean duplicates) {
 		if (method.getDeclaringClass() == Object.class) {
 			return List.of();
 		}
@@ -69,10 +82,10 @@ final class LockDeclarations {
 		// An annotated type covers its public methods
 		boolean covered = Modifier.isPublic(specific.getModifiers()) && !Modifier.isStatic(specific.getModifiers())
 				&& !ReflectionUtils.isObjectMethod(specific);
-		List<MergedAnnotation<DistributedLock>> found = on(specific, SearchStrategy.SUPERCLASS);
-		found = (found.isEmpty() && covered) ? on(type, SearchStrategy.SUPERCLASS) : found;
-		found = found.isEmpty() ? onInterfaceMethod(specific, type) : found;
-		return (found.isEmpty() && covered) ? on(type, SearchStrategy.TYPE_HIERARCHY) : found;
+		List<MergedAnnotation<DistributedLock>> found = on(specific, SearchStrategy.SUPERCLASS, duplicates);
+		found = (found.isEmpty() && covered) ? on(type, SearchStrategy.SUPERCLASS, duplicates) : found;
+		found = found.isEmpty() ? onInterfaceMethod(specific, type, duplicates) : found;
+		return (found.isEmpty() && covered) ? on(type, SearchStrategy.TYPE_HIERARCHY, duplicates) : found;
 	}
 
 	/**
@@ -105,22 +118,25 @@ final class LockDeclarations {
 	}
 
 	/** An inherited method may implement an interface that its own class does not. */
-	private static List<MergedAnnotation<DistributedLock>> onInterfaceMethod(Method method, Class<?> type) {
+	private static List<MergedAnnotation<DistributedLock>> onInterfaceMethod(Method method, Class<?> type,
+			boolean duplicates) {
 		return ClassUtils.getAllInterfacesForClassAsSet(type)
 			.stream()
 			.flatMap((candidate) -> Arrays.stream(candidate.getMethods()))
 			.filter((declared) -> isImplementedBy(declared, method, type))
-			.map((declared) -> on(declared, SearchStrategy.TYPE_HIERARCHY))
+			.map((declared) -> on(declared, SearchStrategy.TYPE_HIERARCHY, duplicates))
 			.filter((declarations) -> !declarations.isEmpty())
 			.findFirst()
 			.orElse(List.of());
 	}
 
-	private static List<MergedAnnotation<DistributedLock>> on(AnnotatedElement element, SearchStrategy strategy) {
+	private static List<MergedAnnotation<DistributedLock>> on(AnnotatedElement element, SearchStrategy strategy,
+			boolean duplicates) {
 		// The compiler copies annotations to bridge methods
 		List<MergedAnnotation<DistributedLock>> all = MergedAnnotations.from(element, strategy)
 			.stream(DistributedLock.class)
 			.filter((annotation) -> !(annotation.getSource() instanceof Method method && method.isBridge()))
+			.filter((annotation) -> rejectsDuplicates(annotation) == duplicates)
 			.toList();
 		int nearest = all.stream().mapToInt(MergedAnnotation::getAggregateIndex).min().orElse(0);
 		return all.stream().filter((annotation) -> annotation.getAggregateIndex() == nearest).toList();

@@ -116,8 +116,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	 * @throws org.lockspring.InvalidLockDefinitionException if a definition cannot work
 	 */
 	public List<LockRequest> requests(LockMode mode) {
-		return methods().flatMap((method) -> method.locks().stream())
-			.map(PlannedLock::request)
+		return methods().flatMap(LockedMethod::requests)
 			.filter((request) -> request.mode() == mode)
 			.distinct()
 			.toList();

@@ -86,13 +86,26 @@ final class LockInterceptor implements MethodInterceptor {
 		if (method.isReactive()) {
 			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, this.paths.apply(method)));
 		}
+		PlannedSubmission submission = method.submission();
+		if (submission != null) {
+			LockKeyExpression.Root call = new LockKeyExpression.Root(method.method(), method.type(),
+					invocation.getThis(), invocation.getArguments());
+			return submission.run(this.beans.operations(), call, method.completion() == LockedMethod.Completion.FUTURE,
+					(lease) -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
+		}
 		if (!method.senderLocks().isEmpty()) {
-			return this.senders.get()
-				.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()),
-						(lease) -> checked(method.watchToken(lease), lock(method, invocation)));
+			return receive(method, invocation);
 		}
 		// An ordinary call gets one frame less in each stack trace
 		return (method.leadership() != null) ? lock(method, invocation) : call(method, invocation).run(null);
+	}
+
+	/** Run a method under the locks of its sender, and under its own. */
+	@SuppressWarnings("NullAway") // it does not see that a callback may return null
+	private @Nullable Object receive(LockedMethod method, MethodInvocation invocation) throws Throwable {
+		return this.senders.get()
+			.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()),
+					(lease) -> checked(method.watchToken(lease), lock(method, invocation)));
 	}
 
 	/** Run a method with the locks that it acquires itself. */

@@ -22,6 +22,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.core.ManagedLease;
 
 import org.springframework.core.KotlinDetector;
@@ -41,9 +42,10 @@ import org.springframework.util.ClassUtils;
  * @param completion the event that ends the work of a call
  * @param locks the locks that a call acquires
  * @param senderLocks the locks that the sender of the request must hold
+ * @param submission {@code null} unless the method rejects duplicates
  */
 record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completion completion, List<PlannedLock> locks,
-		List<PlannedLock> senderLocks) {
+		List<PlannedLock> senderLocks, @Nullable PlannedSubmission submission) {
 
 	/** Spring MVC lets other threads produce the result if it is of a type from here. */
 	private static final Set<String> MVC_ASYNC = Set.of("org.springframework.web.context.request.async",
@@ -59,9 +61,10 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 	 * @throws InvalidLockDefinitionException if its lock would end before the work does,
 	 * or if it has no value for a skipped call
 	 */
-	static LockedMethod of(Method method, Class<?> type, List<PlannedLock> locks, List<PlannedLock> senderLocks) {
-		if (locks.isEmpty() && senderLocks.isEmpty()) {
-			return new LockedMethod(method, type, Object.class, Completion.RETURN, locks, senderLocks);
+	static LockedMethod of(Method method, Class<?> type, List<PlannedLock> locks, List<PlannedLock> senderLocks,
+			@Nullable PlannedSubmission submission) {
+		if (locks.isEmpty() && senderLocks.isEmpty() && submission == null) {
+			return new LockedMethod(method, type, Object.class, Completion.RETURN, locks, senderLocks, submission);
 		}
 		boolean suspending = KotlinDetector.isSuspendingFunction(method);
 		Class<?> result = suspending ? new MethodParameter(method, -1).getParameterType()
@@ -70,7 +73,7 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(result);
 		Completion completion = suspending ? Completion.COROUTINE
 				: future ? Completion.FUTURE : (adapter != null) ? Completion.SUBSCRIPTION : Completion.RETURN;
-		LockedMethod locked = new LockedMethod(method, type, result, completion, locks, senderLocks);
+		LockedMethod locked = new LockedMethod(method, type, result, completion, locks, senderLocks, submission);
 		boolean skippable = (adapter != null) ? adapter.supportsEmpty() : !result.isPrimitive() || result == void.class;
 		if (suspending) {
 			locked.requireCoroutines("it suspends");
@@ -89,6 +92,10 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 			throw locked.refuse("the web server produces a part of the result after the lock has ended",
 					"Lock the method that does the work, or return CompletableFuture or a type of Reactor that "
 							+ "contains the complete result");
+		}
+		if (submission != null && locked.isReactive()) {
+			throw locked.refuse("@RejectDuplicates does not support reactive methods and coroutines",
+					"Return the result or a CompletableFuture, or use @DistributedLock with a minHold");
 		}
 		PlannedLock leadership = locked.leadership();
 		if (leadership != null) {
@@ -236,7 +243,7 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 
 	/** Return whether a call needs a lock, its own or that of its sender. */
 	boolean isLocked() {
-		return !this.locks.isEmpty() || !this.senderLocks.isEmpty();
+		return !this.locks.isEmpty() || !this.senderLocks.isEmpty() || this.submission != null;
 	}
 
 	/**
@@ -255,11 +262,26 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 	 * Return whether a caller that holds these locks holds those of another method too.
 	 */
 	boolean covers(LockedMethod other) {
-		return covers(this.locks, other.locks) && covers(this.senderLocks, other.senderLocks);
+		return (this.submission != null || other.submission == null) && covers(this.locks, other.locks)
+				&& covers(this.senderLocks, other.senderLocks);
 	}
 
 	private static boolean covers(List<PlannedLock> held, List<PlannedLock> wanted) {
 		return wanted.stream().allMatch((lock) -> held.stream().anyMatch((candidate) -> candidate.covers(lock)));
+	}
+
+	/** Return the requests that the method declares. */
+	Stream<LockRequest> requests() {
+		return Stream.concat(this.locks.stream().map(PlannedLock::request),
+				Stream.ofNullable(this.submission).map(PlannedSubmission::request));
+	}
+
+	/** Return all key expressions of the method. */
+	Stream<LockKeyExpression> keys() {
+		Stream<LockKeyExpression> own = Stream.concat(this.locks.stream(), this.senderLocks.stream())
+			.map(PlannedLock::key);
+		return (this.submission == null) ? own : Stream.concat(own,
+				Stream.concat(Stream.ofNullable(this.submission.user()), Stream.ofNullable(this.submission.content())));
 	}
 
 	/** Return the types of the parameters, as the class of the bean declares them. */

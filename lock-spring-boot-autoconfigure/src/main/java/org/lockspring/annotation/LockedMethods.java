@@ -2,13 +2,14 @@ package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.SoleTransaction;
+import org.lockspring.internal.submission.Submission;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
@@ -80,12 +82,18 @@ final class LockedMethods {
 	private LockedMethod prepare(Method method, Class<?> targetClass) {
 		Class<?> type = ClassUtils.getUserClass(targetClass);
 		Method specific = LockDeclarations.specific(method, type);
-		Map<Boolean, List<PlannedLock>> locks = LockDeclarations.find(specific, type)
-			.stream()
+		List<MergedAnnotation<DistributedLock>> declarations = LockDeclarations.find(specific, type);
+		PlannedSubmission submission = declarations.stream()
+			.filter(LockDeclarations::rejectsDuplicates)
+			.findFirst()
+			.map((declaration) -> prepareSubmission(declaration, specific, type))
+			.orElse(null);
+		Map<Boolean, List<PlannedLock>> locks = declarations.stream()
+			.filter((declaration) -> !LockDeclarations.rejectsDuplicates(declaration))
 			.collect(Collectors.partitioningBy(LockedMethods::isHeldBySender,
 					Collectors.mapping((declaration) -> prepare(declaration, specific, type), Collectors.toList())));
 		LockedMethod locked = LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
-				locks.getOrDefault(true, List.of()));
+				locks.getOrDefault(true, List.of()), submission);
 		// A woven lock is inside of the cache's proxy
 		if (locked.isLocked() && this.mode == AdviceMode.PROXY) {
 			LockCacheCheck.check(this.beanFactory, locked, this.mistakes.get());
@@ -95,8 +103,7 @@ final class LockedMethods {
 
 	/** Check the keys again, now that the classes of their beans are known. */
 	void checkBeans(LockedMethod method) {
-		Stream.concat(method.locks().stream(), method.senderLocks().stream())
-			.map(PlannedLock::key)
+		method.keys()
 			.filter((key) -> key.beans() != null)
 			.forEach((key) -> LockKeyExpression.parse(key.text(), key.method(), key.declaring(), this.mistakes.get(),
 					this.beanFactory));
@@ -110,7 +117,8 @@ final class LockedMethods {
 	PlannedLock prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type) {
 		DistributedLock annotation = declaration.synthesize();
 		String subject = LockedMethod.describe(method, type);
-		LockKeyExpression expression = key(declaration, LockDeclarations.declaring(declaration, method, type), subject);
+		LockKeyExpression expression = key(declaration.getString("key"), declaration,
+				LockDeclarations.declaring(declaration, method, type), subject);
 		checkPlaceholders(annotation, subject);
 		LockRequest request = LockRequest.of(expression.text())
 			.withMode(annotation.mode())
@@ -131,8 +139,43 @@ final class LockedMethods {
 						(zone) -> resolve(subject + " once", zone)));
 	}
 
-	private LockKeyExpression key(MergedAnnotation<DistributedLock> declaration, Method declaring, String subject) {
-		String declared = declaration.getString("key");
+	private PlannedSubmission prepareSubmission(MergedAnnotation<DistributedLock> declaration, Method method,
+			Class<?> type) {
+		String subject = LockedMethod.describe(method, type);
+		if (!ClassUtils.isPresent("org.springframework.web.servlet.DispatcherServlet",
+				this.beanFactory.getBeanClassLoader())) {
+			throw new InvalidLockDefinitionException(subject, "@RejectDuplicates needs Spring MVC",
+					"Use @DistributedLock with a key and a minHold");
+		}
+		RejectDuplicates annotation = (RejectDuplicates) Objects.requireNonNull(declaration.getMetaSource())
+			.synthesize();
+		if (annotation.key().isEmpty() && Arrays.stream(method.getParameterTypes()).anyMatch(Submission::isStream)) {
+			throw new InvalidLockDefinitionException(subject,
+					"@RejectDuplicates cannot compare a stream without using it up",
+					"Take the content as a parameter, or set 'key' to what identifies a submission");
+		}
+		String caller = LockedMethod.name(method, type);
+		String message = resolve(subject + " busyMessage", annotation.busyMessage());
+		LockRequest plain = LockRequest.of("submission:" + caller)
+			.withName("submission:" + caller)
+			.withCaller(caller)
+			.withWaitTime(Duration.ZERO)
+			.withBusyMessage(message);
+		checkNotEmpty(subject + " within", annotation.within(), "only concurrent duplicates are rejected");
+		LockRequest request = with(plain, plain::withMinHold, subject + " within", annotation.within(), "0s to 365d");
+		LockSettings settings = this.beanFactory.getBeanProvider(LockSettings.class).getIfAvailable();
+		if (settings != null) {
+			request = settings.complete(
+					(request.minHold().compareTo(settings.ttl()) > 0) ? request.withTtl(request.minHold()) : request);
+		}
+		Method declaring = LockDeclarations.declaring(declaration, method, type);
+		return new PlannedSubmission(request,
+				annotation.user().isEmpty() ? null : key(annotation.user(), declaration, declaring, subject),
+				annotation.key().isEmpty() ? null : key(annotation.key(), declaration, declaring, subject));
+	}
+
+	private LockKeyExpression key(String declared, MergedAnnotation<DistributedLock> declaration, Method declaring,
+			String subject) {
 		boolean election = leader(declaration.getMetaSource()) != null;
 		ConstantKeyCheck check = new ConstantKeyCheck(subject + " key", declaring,
 				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.mistakes.get());

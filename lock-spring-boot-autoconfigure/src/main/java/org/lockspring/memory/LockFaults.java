@@ -45,6 +45,8 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	/** The keys whose next holder loses its lock. */
 	private final Set<String> pendingLosses = new HashSet<>();
 
+	private volatile boolean duplicates;
+
 	/**
 	 * Create an instance without faults.
 	 * @param backend the store of the locks
@@ -72,9 +74,7 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	 */
 	public void makeBusy(String key) {
 		LockRequest request = LockRequest.of(key);
-		String name = new StoredNames(this.settings.namespace()).of(request.key());
-		LockAttempt attempt = new LockAttempt(name, RIVAL, LockMode.EFFICIENCY, Duration.ofDays(365), key);
-		if (this.backend.store(attempt, "") instanceof Acquisition.Busy) {
+		if (occupy(request.key()) instanceof Acquisition.Busy) {
 			throw new IllegalStateException(("Lock %s cannot be made busy: the application holds it, or keeps it for "
 					+ "its minHold. Call lose or reset first")
 				.formatted(request.description()));
@@ -106,6 +106,14 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	}
 
 	/**
+	 * Let each call of a {@code @RejectDuplicates} method be a duplicate, until
+	 * {@link #reset()}.
+	 */
+	public void makeDuplicates() {
+		this.duplicates = true;
+	}
+
+	/**
 	 * Let the store fail every acquisition until {@link #reset()}, as in a transient
 	 * outage. Current holders keep their locks.
 	 */
@@ -122,8 +130,18 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 			this.pendingLosses.clear();
 			this.leases.clear();
 		}
+		this.duplicates = false;
 		this.backend.reset();
 		this.backend.setAvailable(true);
+	}
+
+	/** Called by the library, not by tests. */
+	@Override
+	public void acquiring(LockRequest request) {
+		if (this.duplicates && request.name().equals("submission:" + request.caller())) {
+			// If it is busy already, the call is a duplicate anyway
+			var unused = occupy(request.key());
+		}
 	}
 
 	/** Called by the library, not by tests. */
@@ -140,6 +158,11 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 		if (lost) {
 			revoke(lease);
 		}
+	}
+
+	private Acquisition occupy(String key) {
+		String name = new StoredNames(this.settings.namespace()).of(key);
+		return this.backend.store(new LockAttempt(name, RIVAL, LockMode.EFFICIENCY, Duration.ofDays(365), key), "");
 	}
 
 	private static void revoke(ManagedLease lease) {

@@ -344,7 +344,8 @@ class RedissonDeploymentTests {
 		this.instance.run((context) -> {
 			locks(context).execute(this.request, (lease) -> redis.command("HSET", this.key, "item", "3"));
 			await().until(() -> Long.valueOf(-1).equals(redis.command("PTTL", this.key)));
-			assertThat(old.<String, String>getMap(this.key, StringCodec.INSTANCE).readAllMap()).hasSize(1).containsEntry("item", "3");
+			assertThat(old.<String, String>getMap(this.key, StringCodec.INSTANCE).readAllMap()).hasSize(1)
+				.containsEntry("item", "3");
 		});
 	}
 

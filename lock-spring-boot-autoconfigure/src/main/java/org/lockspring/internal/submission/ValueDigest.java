@@ -1,0 +1,178 @@
+package org.lockspring.internal.submission;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Calendar;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Date;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+import jakarta.servlet.http.Part;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockKeyException;
+import org.lockspring.fencing.StoredOwner;
+
+import org.springframework.beans.BeanUtils;
+import org.springframework.core.io.InputStreamSource;
+import org.springframework.core.io.Resource;
+import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
+import org.springframework.util.function.ThrowingSupplier;
+import org.springframework.web.multipart.MultipartFile;
+
+/**
+ * Digests a value by its content, with the same result in every process. It reads fields,
+ * because {@code toString()} and JSON may leave some out, such as a password, and
+ * different requests would then count as equal.
+ */
+final class ValueDigest {
+
+	private static final int MAX_DEPTH = 200;
+
+	/** The paths through objects that refer to each other are too many to follow. */
+	private static final int MAX_VALUES = 2_000_000;
+
+	private final UnaryOperator<Object> substitutes;
+
+	private final List<Object> path = new ArrayList<>();
+
+	private int values;
+
+	/**
+	 * Create a digest for one call.
+	 * @param substitutes returns what stands for an object, usually the object itself
+	 */
+	ValueDigest(UnaryOperator<Object> substitutes) {
+		this.substitutes = substitutes;
+	}
+
+	/**
+	 * Return the digest of a value.
+	 * @throws LockKeyException with a clause that names a type, but never a value
+	 */
+	@SuppressWarnings("ReferenceEquality") // equals() could follow the cycle
+	String of(@Nullable Object value) {
+		if (value == null) {
+			return "null";
+		}
+		if (++this.values > MAX_VALUES || this.path.size() > MAX_DEPTH) {
+			throw new LockKeyException("it is too large or nested too deeply");
+		}
+		for (int i = 0; i < this.path.size(); i++) {
+			if (this.path.get(i) == value) {
+				return "cycle " + i;
+			}
+		}
+		this.path.add(value);
+		String digest = StoredOwner.digest(describe(this.substitutes.apply(value)));
+		this.path.remove(this.path.size() - 1);
+		return digest;
+	}
+
+	@SuppressWarnings("JavaUtilDate") // applications pass them
+	private String describe(Object value) {
+		Class<?> type = value.getClass();
+		if (value instanceof Enum<?> constant) {
+			return constant.getDeclaringClass().getName() + " " + constant.name();
+		}
+		if (value instanceof Date date) {
+			// The text of a date depends on the time zone
+			return "date " + date.getTime();
+		}
+		if (value instanceof Calendar calendar) {
+			return "date " + calendar.getTimeInMillis();
+		}
+		if (isOfTheJdk(type) && (BeanUtils.isSimpleValueType(type) || type.getPackageName().equals("java.time"))) {
+			return type.getName() + " " + value;
+		}
+		if (value instanceof byte[] bytes) {
+			return "bytes " + HexFormat.of().formatHex(sha256().digest(bytes));
+		}
+		if (value instanceof MultipartFile file) {
+			return file(file.getOriginalFilename(), file);
+		}
+		if (value instanceof Part part) {
+			return file(part.getName() + "/" + part.getSubmittedFileName(), part::getInputStream);
+		}
+		if (value instanceof Resource resource && !resource.isOpen()) {
+			return file(resource.getFilename(), resource);
+		}
+		return describeParts(value);
+	}
+
+	private String describeParts(Object value) {
+		if (value instanceof Map<?, ?> map) {
+			return "map " + map.entrySet()
+				.stream()
+				.map((entry) -> of(entry.getKey()) + of(entry.getValue()))
+				.sorted()
+				.toList();
+		}
+		if (value instanceof Collection<?> elements) {
+			Stream<String> digests = elements.stream().map(this::of);
+			return "list " + ((value instanceof Set<?>) ? digests.sorted() : digests).toList();
+		}
+		if (ObjectUtils.isArray(value)) {
+			return describeParts(Arrays.asList(ObjectUtils.toObjectArray(value)));
+		}
+		if (value instanceof Optional<?> optional) {
+			return "optional " + of(optional.orElse(null));
+		}
+		Class<?> type = value.getClass();
+		if (isOfTheJdk(type) || type.isSynthetic() || Proxy.isProxyClass(type)) {
+			throw unreadable(type);
+		}
+		List<Field> fields = new ArrayList<>();
+		// Compilers and enhancers mark their own fields with a dollar sign
+		ReflectionUtils.doWithFields(type, fields::add,
+				(field) -> !Modifier.isStatic(field.getModifiers()) && !field.getName().contains("$"));
+		fields.sort(Comparator.comparing(Field::toString));
+		StringBuilder text = new StringBuilder(type.getName());
+		for (Field field : fields) {
+			if (!field.trySetAccessible()) {
+				throw unreadable(type);
+			}
+			text.append(' ').append(of(ReflectionUtils.getField(field, value)));
+		}
+		return text.toString();
+	}
+
+	private String file(@Nullable String name, InputStreamSource source) {
+		MessageDigest content = sha256();
+		try (InputStream input = source.getInputStream()) {
+			input.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), content));
+		}
+		catch (IOException ex) {
+			throw new LockKeyException("its file cannot be read", ex);
+		}
+		return "file " + of(name) + HexFormat.of().formatHex(content.digest());
+	}
+
+	private static boolean isOfTheJdk(Class<?> type) {
+		return type.getName().matches("(java|jdk|sun)\\..*");
+	}
+
+	private static LockKeyException unreadable(Class<?> type) {
+		return new LockKeyException("the content of a " + type.getTypeName() + " cannot be read");
+	}
+
+	private static MessageDigest sha256() {
+		return ThrowingSupplier.of(() -> MessageDigest.getInstance("SHA-256")).get();
+	}
+
+}
