@@ -29,6 +29,7 @@ import org.springframework.boot.webmvc.autoconfigure.WebMvcAutoConfiguration;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.mock.web.MockMultipartFile;
+import org.springframework.mock.web.MockMultipartHttpServletRequest;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.MvcResult;
 import org.springframework.test.web.servlet.RequestBuilder;
@@ -135,8 +136,13 @@ class RejectDuplicatesTests {
 	}
 
 	private static RequestBuilder upload(String content) {
-		return MockMvcRequestBuilders.multipart("/files")
-			.file(new MockMultipartFile("file", "a.txt", null, content.getBytes(StandardCharsets.UTF_8)));
+		// The multipart builder of Spring 6 has other signatures
+		return (context) -> {
+			MockMultipartHttpServletRequest request = new MockMultipartHttpServletRequest(context);
+			request.setRequestURI("/files");
+			request.addFile(new MockMultipartFile("file", "a.txt", null, content.getBytes(StandardCharsets.UTF_8)));
+			return request;
+		};
 	}
 
 	private static int status(MockMvc mvc, RequestBuilder request) throws Exception {
