@@ -42,6 +42,9 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	private volatile boolean unavailable;
 
+	/** The number of entries at which the expired ones are removed. */
+	private int sweepAt;
+
 	/** Create a backend without locks, whose first token is 1. */
 	public MemoryLockBackend() {
 		this(System::nanoTime);
@@ -89,6 +92,11 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	synchronized Acquisition store(LockAttempt attempt, String replaced) {
 		long now = this.clock.getAsLong();
 		long end = now + attempt.ttl().toNanos();
+		if (this.entries.size() >= this.sweepAt) {
+			// Nobody releases a named lock that was abandoned
+			this.entries.values().removeIf((each) -> each.isOver(now));
+			this.sweepAt = 2 * this.entries.size() + 16;
+		}
 		Held held = this.entries.compute(attempt.name(), (name, present) -> {
 			if (present == null || present.isOver(now) || present.owner.equals(replaced)) {
 				return new Held(attempt.owner(), token(attempt), end);
