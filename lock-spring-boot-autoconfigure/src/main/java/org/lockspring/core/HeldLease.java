@@ -68,6 +68,9 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	 */
 	private final AtomicLong uses = new AtomicLong();
 
+	/** Whether a call has given up its minHold, so that it can be repeated at once. */
+	private volatile boolean withdrawn;
+
 	private final AtomicLong tokenUses = new AtomicLong();
 
 	private volatile boolean tokenRead;
@@ -398,6 +401,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	@Override
 	public void withdrawUse() {
 		this.uses.decrementAndGet();
+		this.withdrawn = true;
 	}
 
 	/** Note the failure of the critical section. */
@@ -544,7 +548,8 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	/**
 	 * Release the lock. In CORRECTNESS, the caller waits for the answer, which may reveal
-	 * that the lock was lost, unless a guard has vouched for the critical section.
+	 * that the lock was lost, unless a guard has vouched for the critical section. So
+	 * does a caller that may repeat its call on another instance.
 	 */
 	private CompletableFuture<Void> releaseLock() {
 		// Clients give up the requests of an interrupted thread
@@ -563,7 +568,8 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 			}
 			CompletableFuture<Void> explained = this.unexplained ? explainLoss() : DONE;
 			CompletableFuture<Ownership> answer = departure.answer();
-			boolean awaited = (mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone() || backlog;
+			boolean awaited = (mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone() || backlog
+					|| (this.withdrawn && this.request.minHold().compareTo(Duration.ZERO) > 0);
 			CompletableFuture<Void> ended = whenAnswered(answer, (found, ex) -> released(found, ex, awaited));
 			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);
 		}
