@@ -248,6 +248,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods());
 		LockSenderCheck.check(this.beanFactory, methods());
+		LockSubmissionCheck.check(this.beanFactory, methods());
 		// A missing template stops the application now, and not at the first call
 		if (!this.beans.get().isEmpty()) {
 			this.beanFactory.getBean(LockOperations.class);

@@ -88,9 +88,8 @@ final class LockInterceptor implements MethodInterceptor {
 		}
 		PlannedSubmission submission = method.submission();
 		if (submission != null) {
-			LockKeyExpression.Root call = new LockKeyExpression.Root(method.method(), method.type(),
-					invocation.getThis(), invocation.getArguments());
-			return submission.run(this.beans.operations(), call, method.completion() == LockedMethod.Completion.FUTURE,
+			return submission.run(this.beans.operations(), method.root(invocation),
+					method.completion() == LockedMethod.Completion.FUTURE,
 					(lease) -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
 		}
 		if (!method.senderLocks().isEmpty()) {

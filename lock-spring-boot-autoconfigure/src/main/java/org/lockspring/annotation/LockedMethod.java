@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
@@ -92,10 +93,6 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 			throw locked.refuse("the web server produces a part of the result after the lock has ended",
 					"Lock the method that does the work, or return CompletableFuture or a type of Reactor that "
 							+ "contains the complete result");
-		}
-		if (submission != null && locked.isReactive()) {
-			throw locked.refuse("@RejectDuplicates does not support reactive methods and coroutines",
-					"Return the result or a CompletableFuture, or use @DistributedLock with a minHold");
 		}
 		PlannedLock leadership = locked.leadership();
 		if (leadership != null) {
@@ -205,6 +202,10 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 			throw refuse(problem + ", and without " + missing + " the lock would end before the work does",
 					"Add " + missing + ", or lock a method that does the work before it returns");
 		}
+	}
+
+	LockKeyExpression.Root root(MethodInvocation call) {
+		return new LockKeyExpression.Root(this.method, this.type, call.getThis(), call.getArguments());
 	}
 
 	/**

@@ -2,7 +2,6 @@ package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +19,7 @@ import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.SoleTransaction;
 import org.lockspring.internal.submission.Submission;
+import org.lockspring.internal.submission.UnknownSenders;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
@@ -142,14 +142,14 @@ final class LockedMethods {
 	private PlannedSubmission prepareSubmission(MergedAnnotation<DistributedLock> declaration, Method method,
 			Class<?> type) {
 		String subject = LockedMethod.describe(method, type);
-		if (!ClassUtils.isPresent("org.springframework.web.servlet.DispatcherServlet",
+		if (!ClassUtils.isPresent("org.springframework.web.bind.annotation.RequestBody",
 				this.beanFactory.getBeanClassLoader())) {
-			throw new InvalidLockDefinitionException(subject, "@RejectDuplicates needs Spring MVC",
+			throw new InvalidLockDefinitionException(subject, "@RejectDuplicates needs Spring MVC or WebFlux",
 					"Use @DistributedLock with a key and a minHold");
 		}
 		RejectDuplicates annotation = (RejectDuplicates) Objects.requireNonNull(declaration.getMetaSource())
 			.synthesize();
-		if (annotation.key().isEmpty() && Arrays.stream(method.getParameterTypes()).anyMatch(Submission::isStream)) {
+		if (annotation.key().isEmpty() && Submission.takesStream(method)) {
 			throw new InvalidLockDefinitionException(subject,
 					"@RejectDuplicates cannot compare a stream without using it up",
 					"Take the content as a parameter, or set 'key' to what identifies a submission");
@@ -171,7 +171,12 @@ final class LockedMethods {
 		Method declaring = LockDeclarations.declaring(declaration, method, type);
 		return new PlannedSubmission(request,
 				annotation.user().isEmpty() ? null : key(annotation.user(), declaration, declaring, subject),
-				annotation.key().isEmpty() ? null : key(annotation.key(), declaration, declaring, subject));
+				annotation.key().isEmpty() ? null : key(annotation.key(), declaration, declaring, subject),
+				new UnknownSenders(request.minHold(), (name) -> this.mistakes.get()
+					.suspect(subject, "two requests without a principal were equal but for '" + name
+							+ "', and counted as those "
+							+ "of different users. If that value changes with each click, duplicates get through",
+							"Set 'user' in @RejectDuplicates to what identifies a caller")));
 	}
 
 	private LockKeyExpression key(String declared, MergedAnnotation<DistributedLock> declaration, Method declaring,

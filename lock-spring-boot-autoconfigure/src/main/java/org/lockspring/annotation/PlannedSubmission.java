@@ -11,6 +11,7 @@ import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockOperations;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.submission.Submission;
+import org.lockspring.internal.submission.UnknownSenders;
 
 /**
  * The lock of {@link RejectDuplicates}. It surrounds the other locks of its method, and
@@ -20,7 +21,8 @@ import org.lockspring.internal.submission.Submission;
  * @param user {@code null} to find the user in the request
  * @param content {@code null} to compare the arguments
  */
-record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, @Nullable LockKeyExpression content) {
+record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, @Nullable LockKeyExpression content,
+		UnknownSenders senders) {
 
 	/** Run the rest of a call, unless it is a duplicate. */
 	@SuppressWarnings("NullAway") // it does not see that a callback may return null
@@ -29,14 +31,11 @@ record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, 
 		Submission submission;
 		LockRequest lock;
 		try {
-			submission = new Submission(call.method(), call.args());
-			lock = this.request
-				.withKey(this.request.key() + ":" + submission.digest((this.user != null) ? this.user.keys(call) : null,
-						(this.content != null) ? this.content.keys(call) : null));
+			submission = Submission.current(call.method(), call.args());
+			lock = lock(submission, call);
 		}
 		catch (LockKeyException ex) {
-			throw new LockKeyException("@RejectDuplicates of %s cannot identify the request: %s"
-				.formatted(this.request.caller(), ex.getMessage()), ex.getCause());
+			throw unidentified(ex);
 		}
 		LockCallback<@Nullable Object, Throwable> work = (lease) -> {
 			try {
@@ -57,8 +56,19 @@ record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, 
 				: operations.execute(lock, work);
 	}
 
+	LockRequest lock(Submission submission, LockKeyExpression.Root call) {
+		return this.request
+			.withKey(this.request.key() + ":" + submission.digest((this.user != null) ? this.user.keys(call) : null,
+					(this.content != null) ? this.content.keys(call) : null, this.senders));
+	}
+
+	LockKeyException unidentified(LockKeyException ex) {
+		return new LockKeyException("@RejectDuplicates of %s cannot identify the request: %s"
+			.formatted(this.request.caller(), ex.getMessage()), ex.getCause());
+	}
+
 	/** A call whose outcome is unknown may have committed, so it counts as a success. */
-	private static void end(LockLease lease, @Nullable Throwable failure, boolean failed) {
+	static void end(LockLease lease, @Nullable Throwable failure, boolean failed) {
 		boolean unknown = failure instanceof LockOutcomeUnknownException
 				|| (failure != null && failure.getCause() instanceof LockOutcomeUnknownException);
 		if ((failed || failure != null) && !unknown && lease instanceof UsedLease used) {

@@ -10,9 +10,9 @@ import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;
 
 /**
- * Rejects a double submission to a handler method of Spring MVC. If a user sends the same
- * request again while the first one runs, or {@linkplain #within soon after} it, the
- * method does not run: the call fails with a
+ * Rejects a double submission to a handler method of Spring MVC or WebFlux. If a user
+ * sends the same request again while the first one runs, or {@linkplain #within soon
+ * after} it, the method does not run: the call fails with a
  * {@link org.lockspring.LockNotAcquiredException}, which is answered with status 409.
  * After a failure, the user can send the request again at once. A failure is an
  * exception, a response with an error status, or a binding error.
@@ -52,7 +52,7 @@ public @interface RejectDuplicates {
 	/**
 	 * The user, for example {@code @users.currentId()}. By default, it is the request's
 	 * principal. Callers without one are told apart by their session and credential
-	 * headers, or else by their address and browser.
+	 * headers, or else by their address and their other headers and cookies.
 	 * @return an expression in the format of {@link DistributedLock#key()}
 	 */
 	String user() default "";

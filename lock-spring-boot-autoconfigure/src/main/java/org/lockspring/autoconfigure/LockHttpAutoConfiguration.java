@@ -15,6 +15,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.submission.ReactiveSubmissions;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.web.FencedRequests;
 import reactor.core.publisher.Flux;
@@ -96,7 +97,7 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 			return new ReactiveSenderLocks(locks, template);
 		}
 
-		/** Adds the header to the context of the chain that serves the request. */
+		/** Adds the request and its header to the context of the chain that serves it. */
 		@Bean
 		WebFilter distributedLockFencingTokenFilter() {
 			return (exchange, chain) -> {
@@ -108,7 +109,8 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 					}
 				});
 				return chain.filter(exchange)
-					.contextWrite((context) -> context.put(FencingTokenHeader.NAME, String.join(",", headers)));
+					.contextWrite((context) -> ReactiveSubmissions.with(context, exchange)
+						.put(FencingTokenHeader.NAME, String.join(",", headers)));
 			};
 		}
 

@@ -56,6 +56,7 @@ final class MovedClasses {
 			restclient.RestTemplateBuilder web.client.RestTemplateBuilder
 			restclient.autoconfigure.RestClientAutoConfiguration autoconfigure.web.client.RestClientAutoConfiguration
 			restclient.autoconfigure.RestClientSsl autoconfigure.web.client.RestClientSsl
+			servlet.autoconfigure.MultipartAutoConfiguration autoconfigure.web.servlet.MultipartAutoConfiguration
 			tomcat.autoconfigure.servlet.TomcatServletWebServerAutoConfiguration autoconfigure.web.servlet.ServletWebServerFactoryAutoConfiguration
 			transaction.autoconfigure.TransactionAutoConfiguration autoconfigure.transaction.TransactionAutoConfiguration
 			transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration autoconfigure.transaction.TransactionManagerCustomizationAutoConfiguration

@@ -1,6 +1,5 @@
 package org.lockspring.internal.submission;
 
-import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.Reader;
@@ -10,15 +9,10 @@ import java.security.Principal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TimeZone;
 
-import jakarta.servlet.ServletException;
-import jakarta.servlet.ServletRequest;
-import jakarta.servlet.ServletResponse;
-import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpServletResponse;
-import jakarta.servlet.http.HttpSession;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockKeyException;
 
@@ -29,11 +23,12 @@ import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.http.HttpEntity;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.MediaType;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.ui.Model;
 import org.springframework.ui.ModelMap;
-import org.springframework.util.StringUtils;
+import org.springframework.util.ClassUtils;
 import org.springframework.validation.Errors;
 import org.springframework.web.ErrorResponse;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -42,48 +37,63 @@ import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestPart;
 import org.springframework.web.bind.annotation.SessionAttribute;
 import org.springframework.web.bind.support.SessionStatus;
-import org.springframework.web.context.request.RequestContextHolder;
-import org.springframework.web.context.request.ServletRequestAttributes;
-import org.springframework.web.context.request.WebRequest;
 import org.springframework.web.util.UriComponentsBuilder;
 
-/** One call of a handler method of Spring MVC. */
+/** One call of a handler method. */
 public final class Submission {
 
+	static final String FORM = MediaType.APPLICATION_FORM_URLENCODED_VALUE;
+
+	private static final boolean SERVLETS = ClassUtils.isPresent("jakarta.servlet.ServletRequest",
+			Submission.class.getClassLoader());
+
 	/** Arguments that say nothing about what was sent, or that differ in each request. */
-	private static final List<Class<?>> UNSENT = List.of(ServletResponse.class, HttpSession.class, Principal.class,
-			Model.class, ModelMap.class, Errors.class, SessionStatus.class, UriComponentsBuilder.class,
-			HttpHeaders.class, OutputStream.class, Writer.class, TimeZone.class);
+	private static final List<Class<?>> UNSENT = List.of(Principal.class, Model.class, ModelMap.class, Errors.class,
+			SessionStatus.class, UriComponentsBuilder.class, HttpHeaders.class, OutputStream.class, Writer.class,
+			TimeZone.class);
 
 	private static final String PRINCIPAL = "org.springframework.security.core.annotation.AuthenticationPrincipal";
+
+	private static final String CONTINUATION = "kotlin.coroutines.Continuation";
+
+	private final SentRequest request;
 
 	private final List<MethodParameter> parameters;
 
 	private final @Nullable Object[] args;
 
-	private final HttpServletRequest request;
-
-	private final @Nullable HttpServletResponse response;
+	Submission(SentRequest request, Method method, @Nullable Object[] args) {
+		this.request = request;
+		this.parameters = parameters(method);
+		this.args = args;
+	}
 
 	/**
 	 * Describe the call that this thread makes.
 	 * @throws LockKeyException if the thread serves no request
 	 */
-	public Submission(Method method, @Nullable Object[] args) {
-		if (!(RequestContextHolder.getRequestAttributes() instanceof ServletRequestAttributes attributes)) {
-			throw new LockKeyException("this thread serves no request of Spring MVC. Put the annotation on the "
-					+ "handler method, and call it through the web layer");
+	public static Submission current(Method method, @Nullable Object[] args) {
+		SentRequest request = SERVLETS ? ServletSentRequest.current() : null;
+		if (request == null) {
+			throw new LockKeyException("this call serves no web request. Put the annotation on the handler method, "
+					+ "and call it through the web layer");
 		}
-		this.parameters = List.of(new AnnotatedMethod(method).getMethodParameters());
-		this.args = args;
-		this.request = attributes.getRequest();
-		this.response = attributes.getResponse();
+		return new Submission(request, method, args);
 	}
 
-	/** Return whether a digest of a parameter would use up its content. */
-	public static boolean isStream(Class<?> type) {
-		return InputStream.class.isAssignableFrom(type) || Reader.class.isAssignableFrom(type)
-				|| ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+	/** Return whether a digest of the arguments would use up the content of one. */
+	public static boolean takesStream(Method method) {
+		return parameters(method).stream()
+			.filter((parameter) -> !isPrincipal(parameter))
+			.map(MethodParameter::getParameterType)
+			.anyMatch((type) -> InputStream.class.isAssignableFrom(type) || Reader.class.isAssignableFrom(type)
+					|| type.getPackageName().equals("org.springframework.http.codec.multipart")
+					|| ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null);
+	}
+
+	/** Interfaces may have the annotations. */
+	private static List<MethodParameter> parameters(Method method) {
+		return List.of(new AnnotatedMethod(method).getMethodParameters());
 	}
 
 	/**
@@ -92,19 +102,24 @@ public final class Submission {
 	 * @param content {@code null} to use the arguments
 	 * @throws LockKeyException if an argument cannot be digested
 	 */
-	public String digest(@Nullable List<String> user, @Nullable List<String> content) {
-		return digest(List.of((user != null) ? user : Submitter.of(this.request), this.request.getMethod(),
-				this.request.getRequestURI(), (content != null) ? content : arguments()), true);
+	public String digest(@Nullable List<String> user, @Nullable List<String> content, UnknownSenders senders) {
+		Submitter sender = (user == null) ? Submitter.of(this.request) : null;
+		String digest = digest(Arrays.asList((sender != null) ? sender.known() : user, this.request.route(),
+				(content != null) ? content : arguments()), true);
+		if (sender == null) {
+			return digest;
+		}
+		senders.compare(digest, sender.unknown());
+		return digest(List.of(digest, sender.unknown()), true);
 	}
 
-	private List<Object> arguments() {
+	private Object arguments() {
 		List<Object> digests = new ArrayList<>();
 		for (MethodParameter parameter : this.parameters) {
 			Object value = this.args[parameter.getParameterIndex()];
 			try {
-				if (value instanceof ServletRequest || value instanceof WebRequest) {
-					requireReadBody();
-					digests.add(digest(form(), true));
+				if (this.request.isRequest(value)) {
+					digests.add(digest(wholeRequest(), true));
 				}
 				else if (isSent(parameter, value)) {
 					digests.add(digest((value instanceof HttpEntity<?> entity) ? entity.getBody() : value,
@@ -119,12 +134,14 @@ public final class Submission {
 			}
 		}
 		// A method without such arguments may get the request from elsewhere
-		return digests.isEmpty() ? form() : digests;
+		return digests.isEmpty() ? this.request.parameters() : digests;
 	}
 
 	private String digest(@Nullable Object value, boolean body) {
 		// An entity that Spring has loaded changes with the first submission
-		return new ValueDigest((part) -> (!body && isEntity(part.getClass())) ? form() : part).of(value);
+		return new ValueDigest((part) -> (!body && isEntity(part.getClass())) ? this.request.parameters()
+				: this.request.comparable(part))
+			.of(value);
 	}
 
 	private static boolean isEntity(Class<?> type) {
@@ -132,12 +149,16 @@ public final class Submission {
 				&& MergedAnnotations.from(type, SearchStrategy.SUPERCLASS).isPresent("jakarta.persistence.Entity");
 	}
 
-	private static boolean isSent(MethodParameter parameter, @Nullable Object value) {
-		return UNSENT.stream().noneMatch((type) -> type.isInstance(value))
+	private boolean isSent(MethodParameter parameter, @Nullable Object value) {
+		return !this.request.isOfTheServer(value) && UNSENT.stream().noneMatch((type) -> type.isInstance(value))
 				&& !parameter.hasParameterAnnotation(PathVariable.class)
 				&& !parameter.hasParameterAnnotation(SessionAttribute.class)
 				&& !(parameter.hasParameterAnnotation(RequestHeader.class) && value instanceof Map<?, ?>)
-				&& !MergedAnnotations.from(parameter.getParameterAnnotations()).isPresent(PRINCIPAL);
+				&& !parameter.getParameterType().getName().equals(CONTINUATION) && !isPrincipal(parameter);
+	}
+
+	private static boolean isPrincipal(MethodParameter parameter) {
+		return MergedAnnotations.from(parameter.getParameterAnnotations()).isPresent(PRINCIPAL);
 	}
 
 	private static boolean isBody(MethodParameter parameter) {
@@ -146,27 +167,16 @@ public final class Submission {
 				|| HttpEntity.class.isAssignableFrom(parameter.getParameterType());
 	}
 
-	/** Different bodies would count as equal. */
-	private void requireReadBody() {
-		boolean hasBody = this.request.getContentLengthLong() > 0
-				|| this.request.getHeader(HttpHeaders.TRANSFER_ENCODING) != null;
-		if (hasBody && !hasType("multipart/") && !hasType("application/x-www-form-urlencoded")
+	private Object wholeRequest() {
+		Map<String, String> headers = this.request.headers();
+		boolean hasBody = !headers.getOrDefault("content-length", "0").equals("0")
+				|| headers.containsKey("transfer-encoding");
+		// Different bodies would count as equal
+		if (hasBody && !this.request.readsForm(headers.getOrDefault("content-type", "").toLowerCase(Locale.ROOT))
 				&& this.parameters.stream().noneMatch(Submission::isBody)) {
 			throw new LockKeyException("only the method itself may read the body of the request");
 		}
-	}
-
-	private List<Object> form() {
-		try {
-			return List.of(this.request.getParameterMap(), hasType("multipart/") ? this.request.getParts() : List.of());
-		}
-		catch (IOException | ServletException ex) {
-			throw new LockKeyException("the parts of the request cannot be read", ex);
-		}
-	}
-
-	private boolean hasType(String start) {
-		return StringUtils.startsWithIgnoreCase(this.request.getContentType(), start);
+		return this.request.parameters();
 	}
 
 	/** Return whether a call that has returned a result has failed nevertheless. */
@@ -179,10 +189,11 @@ public final class Submission {
 	}
 
 	/**
-	 * Return whether the method has set an error status. Only for the request's thread.
+	 * Return whether the method has set an error status. In Spring MVC, only while the
+	 * request lasts.
 	 */
 	public boolean hasSentError() {
-		return this.response != null && this.response.getStatus() >= 400;
+		return this.request.hasErrorStatus();
 	}
 
 }

@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-import jakarta.servlet.http.Part;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockKeyException;
 import org.lockspring.fencing.StoredOwner;
@@ -106,8 +105,8 @@ final class ValueDigest {
 		if (value instanceof MultipartFile file) {
 			return file(file.getOriginalFilename(), file);
 		}
-		if (value instanceof Part part) {
-			return file(part.getName() + "/" + part.getSubmittedFileName(), part::getInputStream);
+		if (value instanceof Upload upload) {
+			return file(upload.name(), upload.content());
 		}
 		if (value instanceof Resource resource && !resource.isOpen()) {
 			return file(resource.getFilename(), resource);
@@ -138,9 +137,7 @@ final class ValueDigest {
 			throw unreadable(type);
 		}
 		List<Field> fields = new ArrayList<>();
-		// Compilers and enhancers mark their own fields with a dollar sign
-		ReflectionUtils.doWithFields(type, fields::add,
-				(field) -> !Modifier.isStatic(field.getModifiers()) && !field.getName().contains("$"));
+		ReflectionUtils.doWithFields(type, fields::add, ValueDigest::hasContent);
 		fields.sort(Comparator.comparing(Field::toString));
 		StringBuilder text = new StringBuilder(type.getName());
 		for (Field field : fields) {
@@ -150,6 +147,12 @@ final class ValueDigest {
 			text.append(' ').append(of(ReflectionUtils.getField(field, value)));
 		}
 		return text.toString();
+	}
+
+	/** Compilers and enhancers add fields of their own, and lazy values are derived. */
+	private static boolean hasContent(Field field) {
+		return !Modifier.isStatic(field.getModifiers()) && !field.isSynthetic() && !field.getName().startsWith("$$")
+				&& !field.getType().getName().equals("kotlin.Lazy");
 	}
 
 	private String file(@Nullable String name, InputStreamSource source) {
@@ -173,6 +176,10 @@ final class ValueDigest {
 
 	private static MessageDigest sha256() {
 		return ThrowingSupplier.of(() -> MessageDigest.getInstance("SHA-256")).get();
+	}
+
+	/** A file of a request. */
+	record Upload(String name, InputStreamSource content) {
 	}
 
 }

@@ -1,0 +1,26 @@
+package org.lockspring.annotation;
+
+import java.util.stream.Stream;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Stops the application at startup if a {@link RejectDuplicates} cannot find its request.
+ */
+final class LockSubmissionCheck {
+
+	private LockSubmissionCheck() {
+	}
+
+	static void check(BeanFactory beanFactory, Stream<LockedMethod> methods) {
+		methods.filter((method) -> method.submission() != null && !method.isReactive()).forEach((method) -> {
+			if (ClassUtils.isPresent("reactor.core.publisher.Flux", LockSubmissionCheck.class.getClassLoader())
+					&& ReactiveLocking.findsHeaders(beanFactory)) {
+				throw method.refuse("in Spring WebFlux, @RejectDuplicates finds the request only for a reactive method",
+						"Return a Mono, or let the function suspend");
+			}
+		});
+	}
+
+}
