@@ -122,6 +122,23 @@ final class Bank implements AutoCloseable {
 	}
 
 	/**
+	 * Serve double submissions and editors, in rounds that fill the pool of each
+	 * instance.
+	 */
+	void serveCustomers(long seed, int requests) {
+		Customers customers = new Customers(this.branches, this.outcomes,
+				new Calls(seed, Calls.Mix.PLAIN, this.stack.tenants(), this.outcomes::nextId));
+		for (int sent = 0; sent < requests && !this.outcomes.hasStarved(); sent += 4 * Branch.CONNECTIONS) {
+			customers.submitTwice();
+			// The locks of transactions are in another store than named locks
+			customers.edit(Branch.CONNECTIONS, hasLeases() ? "" : "edit:");
+			if (hasLeases()) {
+				customers.edit(Branch.CONNECTIONS / 2, "");
+			}
+		}
+	}
+
+	/**
 	 * Let a holder lose its locks after it has read, and stall until the other instance
 	 * has made a transfer between the same accounts.
 	 * @return how the holder's call and the other one have ended

@@ -71,13 +71,7 @@ final class Branch implements AutoCloseable {
 	}
 
 	private CompletableFuture<Void> send(Call call) {
-		URI uri = URI.create("http://127.0.0.1:%s/calls/%d"
-			.formatted(this.context.getEnvironment().getProperty("local.server.port"), call.id()));
-		return this.client
-			.sendAsync(HttpRequest.newBuilder(uri)
-				.header(HttpHeaders.AUTHORIZATION, "Basic " + HttpHeaders.encodeBasicAuth("ann", PASSWORD, null))
-				.POST(HttpRequest.BodyPublishers.noBody())
-				.build(), HttpResponse.BodyHandlers.discarding())
+		return post("/calls/" + call.id())
 			.thenAccept((response) -> this.outcomes.ended(call, switch (response.statusCode()) {
 				case 200 -> Outcome.DONE;
 				case 409, 503 -> Outcome.REFUSED;
@@ -85,12 +79,22 @@ final class Branch implements AutoCloseable {
 			}));
 	}
 
+	CompletableFuture<HttpResponse<String>> post(String path, String... header) {
+		HttpRequest.Builder request = HttpRequest
+			.newBuilder(URI
+				.create("http://127.0.0.1:" + this.context.getEnvironment().getProperty("local.server.port") + path))
+			.header(HttpHeaders.AUTHORIZATION, "Basic " + HttpHeaders.encodeBasicAuth("ann", PASSWORD, null))
+			.POST(HttpRequest.BodyPublishers.noBody());
+		return this.client.sendAsync(((header.length > 0) ? request.headers(header) : request).build(),
+				HttpResponse.BodyHandlers.ofString());
+	}
+
 	@Override
 	public void close() {
 		this.context.close();
 	}
 
-	@Import({ Teller.class, Counter.class, Counter.Vault.class, TenantAspect.class })
+	@Import({ Teller.class, Website.class, Counter.class, Counter.Vault.class, TenantAspect.class })
 	@EnableAsync
 	@EnableMethodSecurity
 	@EnableResilientMethods

@@ -54,7 +54,10 @@ class Teller {
 	@PostMapping("/calls/{id}")
 	void serve(@PathVariable long id) throws InterruptedException {
 		Request request = this.announced.remove(id);
-		Call call = request.call();
+		serve(request.call(), request.arrived());
+	}
+
+	void serve(Call call, CountDownLatch arrived) throws InterruptedException {
 		try (Stack.Scope filter = chooseTenant(call, call.tenantByAdvice())) {
 			try {
 				if (call.readsFirst()) {
@@ -62,9 +65,9 @@ class Teller {
 				}
 			}
 			finally {
-				request.arrived().countDown();
+				arrived.countDown();
 			}
-			request.arrived().await();
+			arrived.await();
 			runAsTeller(call);
 		}
 	}
