@@ -29,8 +29,15 @@ final class Ledger implements AutoCloseable {
 		List<String> all = new ArrayList<>(properties);
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
 				"management.health.redis.enabled=false"));
+		List<String> sources = new ArrayList<>();
 		if (compiledAgainst != Release.FIRST) {
-			all.add("spring.main.sources=" + OnceJobs.class.getName());
+			sources.add(OnceJobs.class.getName());
+		}
+		if (library.equals(Release.CURRENT)) {
+			sources.add(NamedEditors.class.getName());
+		}
+		if (!sources.isEmpty()) {
+			all.add("spring.main.sources=" + String.join(",", sources));
 		}
 		this.jvm = compiledAgainst.start(library, LedgerProgram.class, all.stream().map("--"::concat).toList());
 	}

@@ -22,6 +22,7 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /**
  * One application in two JVMs, with a released jar and with the current library, on the
@@ -114,6 +115,7 @@ class RollingUpgradeTests {
 			try (Ledger current = new Ledger(release, Release.CURRENT, properties)) {
 				assertThat(current.transfer()).isGreaterThan(storedToken);
 				assertExclusion(release, old, current);
+				assertNamedLock(old, current, backend);
 				assertNoLostUpdate(database, old, current);
 				if (fenced) {
 					assertStaleTokenIsRefused(old, current);
@@ -141,6 +143,29 @@ class RollingUpgradeTests {
 					assertThat(tokens).isSorted().doesNotHaveDuplicates();
 				}
 			}
+		}
+	}
+
+	private static void assertNamedLock(Ledger old, Ledger current, String backend) {
+		String acquire = "/named/acquire?key=draft&name={n}";
+		if (!List.of("redis", "jdbc", "transaction").contains(backend)) {
+			assertThat(current.get(acquire, "ann")).contains("'" + backend + "' cannot keep a lock for a name");
+			return;
+		}
+		// The first release has room for 64 characters of an owner
+		for (String name : List.of("ann", "Zoë".repeat(40))) {
+			// The release of the old instance may be under way
+			await().until(() -> current.get(acquire, name), name::equals);
+			assertThat(current.get(acquire, name)).isEqualTo(name);
+			assertThat(current.get(acquire, name + "2")).contains("LockNotAcquiredException");
+			old.assertBusy("draft", LockMode.EFFICIENCY);
+			if (!backend.equals("transaction")) {
+				old.assertBusy("draft", LockMode.CORRECTNESS);
+			}
+			assertThat(current.get("/named/release?key=draft&name={n}", name)).isEqualTo("true");
+			old.hold("draft", LockMode.EFFICIENCY);
+			assertThat(current.get(acquire, name)).contains("LockNotAcquiredException");
+			old.release("draft");
 		}
 	}
 
