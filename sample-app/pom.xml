@@ -123,6 +123,8 @@
 				<directory>src/main/java</directory>
 				<includes>
 					<include>org/lockspring/sample/lab/Accounts.java</include>
+					<include>org/lockspring/sample/lab/Comments.java</include>
+					<include>org/lockspring/sample/lab/Drafts.java</include>
 					<include>org/lockspring/sample/lab/Tasks.java</include>
 				</includes>
 			</resource>

@@ -12,3 +12,15 @@ create table if not exists transfer (
   from_token bigint not null,
   to_token bigint not null
 );
+
+-- The forms on the laboratory's page
+create table if not exists comment (
+  id bigint generated always as identity primary key,
+  text varchar(200) not null
+);
+
+create table if not exists draft (
+  id bigint primary key,
+  text varchar(500) not null,
+  version bigint not null
+);

@@ -1,6 +1,6 @@
 import { showCode } from './code.js';
 import { isVisible } from './history.js';
-import { element, request } from './page.js';
+import { element, post, request } from './page.js';
 import { Timeline } from './timeline.js';
 
 const HINT = 'Point at an event to read what happened. Quiet times are shortened.';
@@ -57,11 +57,7 @@ export class Experiment {
 		this.#onRunning(true);
 		this.#showProgress('Starting …', 'running');
 		try {
-			const { id } = await request('lab/runs', {
-				method: 'POST',
-				headers: { 'Content-Type': 'application/json' },
-				body: JSON.stringify({ experiment: this.#description.id })
-			});
+			const { id } = await post('lab/runs', { experiment: this.#description.id });
 			this.#follow(id);
 		}
 		catch (error) {

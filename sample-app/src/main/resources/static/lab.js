@@ -1,3 +1,6 @@
+import { showCode } from './code.js';
+import { showComments } from './comments.js';
+import { showEditors } from './editors.js';
 import { Experiment } from './experiment.js';
 import { watchLocks } from './locks.js';
 import { request, showProblem } from './page.js';
@@ -7,7 +10,7 @@ const PAUSES = ['pause-efficiency', 'pause-correctness'];
 
 async function start() {
 	try {
-		const descriptions = await request('lab/experiments');
+		const [descriptions, code] = await Promise.all([request('lab/experiments'), request('lab/code')]);
 		const pauses = PAUSES.map((id) => descriptions.find((description) => description.id === id)).filter(Boolean);
 		const others = descriptions.filter((description) => !pauses.includes(description));
 		const experiments = [];
@@ -22,6 +25,12 @@ async function start() {
 				document.querySelector(`#${section} .experiments`).append(experiment.element);
 			}
 		}
+		showComments();
+		showEditors();
+		for (const [id, source] of Object.entries(code)) {
+			showCode(document.querySelector(`#${id} code`), source);
+		}
+		document.getElementById('forms').hidden = false;
 		watchLocks();
 	}
 	catch (error) {

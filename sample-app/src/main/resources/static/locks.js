@@ -26,8 +26,8 @@ async function repeat(millis, action) {
 function showLocks({ allInstances, failure }) {
 	const rows = (allInstances ?? []).map((lock) => element('tr', null,
 		element('th', { scope: 'row' }, lock.key),
-		element('td', null, lock.holder?.instance ?? lock.owner),
-		element('td', null, lock.holder ? new Date(lock.holder.since).toLocaleTimeString() : ''),
+		element('td', null, lock.holder?.name ?? lock.holder?.instance ?? lock.owner),
+		element('td', null, lock.holder?.since ? new Date(lock.holder.since).toLocaleTimeString() : ''),
 		element('td', null, seconds(lock.holder?.remaining)),
 		element('td', null, String(lock.token ?? 'none'))));
 	if (rows.length === 0) {

@@ -19,7 +19,7 @@ export function showProblem(text) {
 
 /**
  * Sends a request, and returns the JSON of the response. An error has a message for the user: the detail of a problem
- * that the application describes, or what to do if it does not answer.
+ * that the application describes, or what to do if it does not answer. Its cause is that problem.
  */
 export async function request(path, options) {
 	let response;
@@ -31,7 +31,13 @@ export async function request(path, options) {
 	}
 	const body = await response.json().catch(() => null);
 	if (!response.ok) {
-		throw new Error(body?.detail ?? `${path} answered with status ${response.status}.`);
+		throw new Error(body?.detail ?? `${path} answered with status ${response.status}.`, { cause: body });
 	}
 	return body;
+}
+
+/** Sends a request with a JSON body. */
+export function post(path, value) {
+	const headers = { 'Content-Type': 'application/json' };
+	return request(path, { method: 'POST', headers, body: JSON.stringify(value) });
 }

@@ -11,10 +11,10 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /**
- * What a client is told. In all of these cases nothing was written, and the client may
- * try again.
+ * What a client of the ledger is told. In all of these cases nothing was written, and the
+ * client may try again.
  */
-@RestControllerAdvice
+@RestControllerAdvice(assignableTypes = { LedgerController.class, RemoteTransferController.class })
 class LedgerProblems {
 
 	@ExceptionHandler

@@ -1,6 +1,7 @@
 package org.lockspring.sample.lab;
 
 import java.util.List;
+import java.util.Map;
 
 import reactor.core.publisher.Flux;
 
@@ -29,6 +30,12 @@ class LaboratoryController {
 	@GetMapping("/experiments")
 	List<Experiment> experiments() {
 		return this.laboratory.experiments();
+	}
+
+	@GetMapping("/code")
+	Map<String, String> code() {
+		return Map.of("comments", ShownCode.of(Comments.class, "add"), "drafts",
+				ShownCode.of(Drafts.class, "open", "save", "extend", "close"));
 	}
 
 	@PostMapping("/runs")

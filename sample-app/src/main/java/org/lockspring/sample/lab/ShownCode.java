@@ -37,6 +37,11 @@ final class ShownCode {
 		return Stream.concat(shown.stream(), called).collect(Collectors.joining("\n\n"));
 	}
 
+	/** Return the source of some methods of a class. */
+	static String of(Class<?> type, String... methods) {
+		return Stream.of(methods).map((name) -> method(type, name)).collect(Collectors.joining("\n\n"));
+	}
+
 	/** Return whether the code contains the declaration of a method. */
 	static boolean declares(String code, String method) {
 		return code.lines().anyMatch((line) -> line.matches("\\w[\\w ]* " + method + "\\(.*"));

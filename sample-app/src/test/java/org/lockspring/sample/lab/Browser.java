@@ -64,6 +64,14 @@ final class Browser implements AutoCloseable {
 	}
 
 	/**
+	 * Replace the text of a field.
+	 */
+	void enter(String selector, String text) {
+		find(selector).clear();
+		find(selector).sendKeys(text);
+	}
+
+	/**
 	 * Press a key in the element that has the focus.
 	 */
 	void press(Keys key) {

@@ -77,7 +77,7 @@ class LaboratoryPageTests {
 		browser = new Browser();
 		browser.imitate(1280, "light");
 		browser.open("http://localhost:" + port);
-		await().atMost(PATIENCE).until(() -> !browser.texts(".experiment").isEmpty());
+		await().atMost(PATIENCE).until(() -> !browser.texts("#pauses .experiment").isEmpty());
 	}
 
 	@AfterAll
