@@ -2,7 +2,7 @@ import { post, request } from './page.js';
 
 const STATUS_MILLIS = 1000;
 const MESSAGES = {
-	open: { done: 'Opened. The lock is yours.', failed: 'Not opened.' },
+	open: { done: 'Opened, and locked for one minute.', failed: 'Not opened.' },
 	save: { done: 'Saved and closed.', failed: 'Not saved.' },
 	extend: { done: 'Extended. The minute starts over.', failed: 'Not extended.' },
 	expire: { done: 'The lock gets one more second. Your text stays here.', failed: 'Not shortened.' },
@@ -28,7 +28,8 @@ class Editor {
 		this.#find('legend').textContent = title;
 		this.#find('input').value = name;
 		for (const button of this.element.querySelectorAll('button')) {
-			button.addEventListener('click', () => this.#perform(button.value));
+			// The second half of a double click would hit the button that has replaced this one
+			button.addEventListener('click', (event) => event.detail > 1 || this.#perform(button.value));
 		}
 		this.#show(null);
 	}

@@ -105,7 +105,8 @@ class FreshSampleTests {
 
 	/** A browser sends only these requests to another site without a CORS preflight. */
 	@ParameterizedTest
-	@ValueSource(strings = { "/lab/runs", "/transfers", "/transfers?pause=1s", "/remote-transfers" })
+	@ValueSource(strings = { "/lab/runs", "/transfers", "/transfers?pause=1s", "/remote-transfers", "/lab/comments",
+			"/lab/draft/open", "/lab/draft/save", "/lab/draft/extend", "/lab/draft/expire", "/lab/draft/close" })
 	void formOfAnotherSiteIsRefused(String path) throws Exception {
 		HttpRequest.Builder post = request(path).header("Origin", "https://other.example")
 			.POST(BodyPublishers.ofString(BODY));
@@ -124,7 +125,8 @@ class FreshSampleTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "POST /lab/runs", "POST /transfers", "DELETE /actuator/locks/account:alice" })
+	@ValueSource(strings = { "POST /lab/runs", "POST /transfers", "POST /lab/comments", "POST /lab/draft/save",
+			"DELETE /actuator/locks/account:alice" })
 	void preflightOfAnotherSiteIsRefused(String action) throws Exception {
 		String[] parts = action.split(" ", 2);
 		HttpResponse<String> response = send(request(parts[1]).header("Origin", "https://other.example")
@@ -134,7 +136,7 @@ class FreshSampleTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "/", "/lab/experiments", "/actuator/locks" })
+	@ValueSource(strings = { "/", "/lab/experiments", "/lab/draft", "/actuator/locks" })
 	void answersOnlyToLocalHostNames(String path) throws IOException {
 		for (String host : List.of("localhost", "LOCALHOST", "127.0.0.1", "[::1]")) {
 			assertThat(getWithHostHeader(path, host)).as(host).startsWith("HTTP/1.1 200");

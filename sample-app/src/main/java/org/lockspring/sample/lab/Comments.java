@@ -28,7 +28,7 @@ class Comments {
 
 	// The key leaves out 'fail', so a retry equals the request that failed
 	@PostMapping("/lab/comments")
-	@RejectDuplicates(key = "#comment", busyMessage = "You have just sent this comment.")
+	@RejectDuplicates(key = "#comment", busyMessage = "You have just sent this comment. Change it, or wait.")
 	public Saved add(@RequestBody Comment comment, @RequestParam(defaultValue = "false") boolean fail) {
 		if (fail) {
 			throw new ResponseStatusException(HttpStatus.INTERNAL_SERVER_ERROR, "The handler failed, as you asked.");

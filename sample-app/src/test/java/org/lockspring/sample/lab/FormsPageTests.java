@@ -99,7 +99,7 @@ class FormsPageTests {
 	void doubleClickSavesOneComment() {
 		assertThat(send("twice", MARKUP)).satisfiesExactlyInAnyOrder(
 				(response) -> assertThat(response).contains("200. Saved as comment"),
-				(response) -> assertThat(response).endsWith("409. You have just sent this comment."));
+				(response) -> assertThat(response).contains("409. You have just sent this comment."));
 		assertThat(comments()).containsExactly(MARKUP);
 	}
 
@@ -113,7 +113,7 @@ class FormsPageTests {
 
 	@Test
 	void secondEditorLearnsWhoHoldsTheLockAndUntilWhen() {
-		perform(ALICE, "open", "Opened.");
+		perform(ALICE, "open", "Opened");
 		perform(BOB, "open", "Not opened. Alice holds the lock until ");
 		// The end is computed from the remaining time, so two responses differ slightly
 		List<String> times = browser.run(
@@ -127,14 +127,14 @@ class FormsPageTests {
 
 	@Test
 	void holderExtendsSavesAndCloses() {
-		perform(ALICE, "open", "Opened.");
+		perform(ALICE, "open", "Opened");
 		Instant shortened = this.namedLocks.extend(Drafts.KEY, "Alice", Drafts.EDITING.dividedBy(2)).until();
 		perform(ALICE, "extend", "Extended.");
 		assertThat(holder().until()).isAfter(shortened.plusSeconds(10));
 		browser.enter(ALICE + "textarea", "By Alice");
 		perform(ALICE, "save", "Saved and closed.");
 		awaitText("#drafts .stored", "By Alice");
-		perform(BOB, "open", "Opened.");
+		perform(BOB, "open", "Opened");
 		assertThat(textIn(BOB)).isEqualTo("By Alice");
 		browser.enter(BOB + "textarea", "Discarded");
 		perform(BOB, "close", "Closed without saving.");
@@ -144,13 +144,13 @@ class FormsPageTests {
 
 	@Test
 	void lateSaveDoesNotOverwriteTheNextEditor() {
-		perform(ALICE, "open", "Opened.");
+		perform(ALICE, "open", "Opened");
 		browser.enter(ALICE + "textarea", "Late");
 		awaitText("#drafts .holder", "Alice holds the lock");
 		perform(ALICE, "expire", "The lock gets one more second.");
 		awaitText("#drafts .holder", "Nobody holds the lock.");
 		perform(ALICE, "extend", "Not extended. Your lock has expired.");
-		perform(BOB, "open", "Opened.");
+		perform(BOB, "open", "Opened");
 		perform(ALICE, "save", "Not saved. Bob holds the lock until ");
 		assertThat(storedText()).isEqualTo("Old");
 		browser.enter(BOB + "textarea", "By Bob");
@@ -164,7 +164,7 @@ class FormsPageTests {
 	@Test
 	void markupInNameAndTextStaysText() {
 		browser.enter(ALICE + "input", MARKUP);
-		perform(ALICE, "open", "Opened.");
+		perform(ALICE, "open", "Opened");
 		perform(BOB, "open", "Not opened. " + MARKUP);
 		awaitText("#drafts .holder", MARKUP);
 		awaitText("#locks tbody", MARKUP);
@@ -178,11 +178,25 @@ class FormsPageTests {
 		assertThat(send("twice", " ")).allMatch((response) -> response.contains("400. The comment is blank."));
 		browser.enter(BOB + "input", " ");
 		perform(BOB, "open", "Not opened. The name is blank.");
-		perform(ALICE, "open", "Opened.");
+		perform(ALICE, "open", "Opened");
 		browser.enter(ALICE + "textarea", " ");
 		perform(ALICE, "save", "Not saved. The text is blank.");
 		browser.enter(ALICE + "textarea", "Corrected");
 		perform(ALICE, "save", "Saved and closed.");
+	}
+
+	@Test
+	void secondHalfOfADoubleClickSendsNothing() {
+		perform(ALICE, "open", "Opened");
+		long requests = browser.<Long>run("""
+				let requests = 0;
+				window.fetch = () => new Promise(() => requests++);
+				for (const button of document.querySelectorAll('#forms button')) {
+					button.dispatchEvent(new MouseEvent('click', { detail: 2, bubbles: true, cancelable: true }));
+				}
+				return requests;
+				""");
+		assertThat(requests).isZero();
 	}
 
 	@Test
@@ -198,7 +212,7 @@ class FormsPageTests {
 		browser.imitate(width, theme);
 		send("retry", "On " + width + " pixels");
 		browser.enter(ALICE + "input", "W".repeat(30));
-		perform(ALICE, "open", "Opened.");
+		perform(ALICE, "open", "Opened");
 		perform(BOB, "open", "Not opened.");
 		this.jdbc.sql("update draft set text = ?").param("W".repeat(100)).update();
 		awaitText("#drafts .stored", "WWW");
