@@ -1,7 +1,6 @@
 package org.lockspring.sample.lab;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -220,7 +219,6 @@ class FormsPageTests {
 		assertThat(browser.findTooWide()).isEmpty();
 		assertThat(browser.<Boolean>run("return document.documentElement.scrollWidth <= innerWidth")).isTrue();
 		assertThat(browser.findBarriers()).isEmpty();
-		browser.photograph("#forms", Path.of("target/pictures/forms-" + theme + ".webp"));
 	}
 
 	private static List<String> send(String button, String comment) {
