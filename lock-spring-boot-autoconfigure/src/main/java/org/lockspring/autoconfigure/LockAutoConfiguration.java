@@ -150,22 +150,22 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 			ObjectProvider<TemplateBackends> decorated) {
 		TemplateBackends own = decorated.getIfAvailable();
 		return new LockTemplate((own != null) ? own.decorator().apply(backends) : backends, settings,
-				participants.orderedStream().toList(), ownRenewals.getIfAvailable(() -> renewals(environment)),
-				events::publishEvent);
+				participants.orderedStream().toList(),
+				ownRenewals.getIfAvailable(() -> threads("lock-renewal-", environment)), events::publishEvent);
 	}
 
 	/**
-	 * Create the executor of renewals. It is not a bean: in an application without
+	 * Create an executor, as for renewals. It is not a bean: in an application without
 	 * another {@code TaskExecutor}, Spring would use it for {@code @Async} methods, and
 	 * the renewals would wait for these methods. Idle threads end, also after shutdown.
 	 */
-	private static Executor renewals(Environment environment) {
+	static Executor threads(String prefix, Environment environment) {
 		ThreadPoolTaskExecutor pool = new ThreadPoolTaskExecutor();
 		pool.setVirtualThreads(
 				JavaVersion.getJavaVersion().isEqualOrNewerThan(JavaVersion.TWENTY_ONE) && Binder.get(environment)
 					.bind("spring.threads.virtual.enabled", Boolean.class)
 					.orElseGet(() -> false));
-		pool.setThreadNamePrefix("lock-renewal-");
+		pool.setThreadNamePrefix(prefix);
 		pool.setDaemon(true);
 		pool.setCorePoolSize(8);
 		pool.setAllowCoreThreadTimeOut(true);

@@ -1,5 +1,7 @@
 package org.lockspring.autoconfigure;
 
+import java.util.List;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -7,14 +9,13 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The properties of a migration from Redisson.
  *
- * @param compatible Whether each lock also holds the RLock of the same name, through the
- * application's RedissonClient. During a rolling deployment, this excludes instances that
- * use only that one.
+ * @param names Names of the RLocks that old instances use during a rolling deployment. A
+ * lock with such a name also holds the RLock, through the application's RedissonClient.
+ * An asterisk matches any text.
  * @param namePrefix Text before the key in the name of the RLock, for example 'lock4j:'.
- * @since 0.1.0
  */
 @ConfigurationProperties("lock.redisson")
-public record LockRedissonProperties(boolean compatible,
+record LockRedissonProperties(@DefaultValue List<String> names,
 		@DefaultValue("") String namePrefix) implements AopInfrastructureBean {
 
 }

@@ -1,5 +1,7 @@
 package org.lockspring.autoconfigure;
 
+import java.util.List;
+
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
@@ -10,25 +12,47 @@ import org.redisson.api.RedissonClient;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Adds Redisson's RLock to each lock. Where that is impossible, the application does not
- * start: it would ignore the locks of old instances.
+ * Adds Redisson's RLock to the listed locks. Where that is impossible, the application
+ * does not start: it would ignore the locks of old instances.
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnLocksEnabled
-@ConditionalOnSwitch(name = RedissonConfiguration.COMPATIBLE)
+@Conditional(RedissonConfiguration.OnNames.class)
 @EnableConfigurationProperties(LockRedissonProperties.class)
 class RedissonConfiguration implements AopInfrastructureBean {
 
-	static final String COMPATIBLE = "lock.redisson.compatible";
+	private static final String NAMES = "lock.redisson.names";
 
 	private static final String KEEP = " until no old instance runs, then remove it together with the property";
+
+	/** A condition on the text of the property would miss a YAML list. */
+	static class OnNames extends SpringBootCondition {
+
+		@Override
+		public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+			boolean set = !Binder.get(context.getEnvironment())
+				.bind(NAMES, Bindable.listOf(String.class))
+				.orElseGet(List::of)
+				.isEmpty();
+			return new ConditionOutcome(set, NAMES + (set ? " is set" : " is empty"));
+		}
+
+	}
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(RedissonClient.class)
@@ -36,30 +60,30 @@ class RedissonConfiguration implements AopInfrastructureBean {
 
 		@Bean
 		RedissonLocks distributedLockRedissonLocks(ObjectProvider<RedissonClient> clients, LockSettings settings,
-				LockRedissonProperties properties, LockMistakes mistakes) {
+				LockRedissonProperties properties, LockMistakes mistakes, Environment environment) {
 			RedissonClient client = clients.getIfUnique();
 			if (client == null) {
 				throw clients.stream().findAny().isEmpty()
-						? new InvalidLockDefinitionException(COMPATIBLE, "the application has no RedissonClient bean",
+						? new InvalidLockDefinitionException(NAMES, "the application has no RedissonClient bean",
 								"Keep the bean" + KEEP)
-						: new InvalidLockDefinitionException(COMPATIBLE,
-								"the application has several RedissonClient beans",
+						: new InvalidLockDefinitionException(NAMES, "the application has several RedissonClient beans",
 								"Mark the one that old instances use for their locks as @Primary");
 			}
-			return new RedissonLocks(client, settings.namespace(), properties.namePrefix(), mistakes);
+			return new RedissonLocks(client, settings.namespace(), properties.namePrefix(), properties.names(),
+					mistakes, LockAutoConfiguration.threads("lock-redisson-", environment));
 		}
 
 		@Bean
 		TemplateBackends distributedLockRedissonBackends(RedissonLocks locks, LockBackends backends,
 				BeanFactory beanFactory) {
 			if (backends.transactions() != null) {
-				throw new InvalidLockDefinitionException(COMPATIBLE,
+				throw new InvalidLockDefinitionException(NAMES,
 						"the locks of the backend 'transaction' are row locks without a lease, so nothing would "
 								+ "renew or release an RLock with them",
 						"Set lock.correctness.backend to 'jdbc' or 'redis'");
 			}
 			if (!beanFactory.containsBean("distributedLockTemplate")) {
-				throw new InvalidLockDefinitionException(COMPATIBLE,
+				throw new InvalidLockDefinitionException(NAMES,
 						"the application has its own LockOperations bean, whose locks would not hold an RLock",
 						"Remove that bean, and use the auto-configured LockTemplate");
 			}
@@ -74,7 +98,7 @@ class RedissonConfiguration implements AopInfrastructureBean {
 
 		@Bean
 		TemplateBackends distributedLockMissingRedisson() {
-			throw new InvalidLockDefinitionException(COMPATIBLE, "Redisson is not on the class path",
+			throw new InvalidLockDefinitionException(NAMES, "Redisson is not on the class path",
 					"Keep the dependency org.redisson:redisson" + KEEP);
 		}
 

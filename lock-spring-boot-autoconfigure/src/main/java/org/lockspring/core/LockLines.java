@@ -34,6 +34,7 @@ import org.lockspring.core.LockLine.Effect;
 import org.lockspring.core.LockLine.Event;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StoredOwner;
+import org.lockspring.internal.Permits;
 import org.springframework.core.log.LogMessage;
 
 /**
@@ -95,7 +96,7 @@ final class LockLines implements AutoCloseable {
 	 * Return the full names of the locks that can serve a request: one for each permit.
 	 */
 	List<String> names(LockRequest request) {
-		List<String> names = Permits.keys(request);
+		List<String> names = Permits.keys(request.key(), request.permits());
 		names.replaceAll(this.names::of);
 		return names;
 	}

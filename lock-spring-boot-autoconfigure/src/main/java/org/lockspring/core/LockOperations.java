@@ -16,6 +16,7 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.Permits;
 
 /**
  * Runs code under a lock. {@link LockTemplate} implements this interface, and tests can
@@ -198,7 +199,8 @@ public interface LockOperations {
 	 * @throws UnsupportedOperationException as {@link #findHolder}
 	 */
 	default int availablePermits(String key, int permits) {
-		return (int) Permits.keys(LockRequest.of(key).withPermits(permits))
+		LockRequest request = LockRequest.of(key).withPermits(permits);
+		return (int) Permits.keys(request.key(), request.permits())
 			.stream()
 			.filter((permit) -> findHolder(permit).isEmpty())
 			.count();

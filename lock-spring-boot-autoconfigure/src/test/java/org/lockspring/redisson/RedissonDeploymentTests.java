@@ -1,5 +1,7 @@
 package org.lockspring.redisson;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +47,10 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockRegistry;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.Examples;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
@@ -65,10 +69,13 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerA
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.stereotype.Service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.verifyNoInteractions;
 
 /**
  * The rolling deployment from Redisson that docs/migration.md describes. The old instance
@@ -95,11 +102,14 @@ class RedissonDeploymentTests {
 
 	private final RLock rlock = old.getLock(this.key);
 
-	private final ApplicationContextRunner withoutClient = new ApplicationContextRunner()
+	private final ApplicationContextRunner unlisted = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class,
 				LocalLockAutoConfiguration.class, DataRedisAutoConfiguration.class))
-		.withPropertyValues(LongTtl.PROPERTY, "lock.redisson.compatible=true", "lock.namespace=" + UUID.randomUUID(),
+		.withPropertyValues(LongTtl.PROPERTY, "lock.namespace=" + UUID.randomUUID(),
 				"spring.data.redis.port=" + RedisServer.shared().port());
+
+	private final ApplicationContextRunner withoutClient = this.unlisted
+		.withPropertyValues("lock.redisson.names=order:*, aorder:*");
 
 	private final ApplicationContextRunner instance = with("redisson", own, this.withoutClient);
 
@@ -176,11 +186,13 @@ class RedissonDeploymentTests {
 	@Test
 	void annotationWithAPrefixUsesTheNameOfLock4j() {
 		RLock lock4j = old.getLock("lock4j:order#" + this.key + ".7");
-		this.instance.withPropertyValues("lock.redisson.name-prefix=lock4j:").withBean(Orders.class).run((context) -> {
-			assertThat(context.getBean(Orders.class).ship(this.key, 7, lock4j::isLocked)).isTrue();
-			holdInOld(lock4j);
-			assertThat(context.getBean(Orders.class).ship(this.key, 7, () -> true)).as("skipped").isNull();
-		});
+		this.instance.withPropertyValues("lock.redisson.name-prefix=lock4j:", "lock.redisson.names=lock4j:*")
+			.withBean(Orders.class)
+			.run((context) -> {
+				assertThat(context.getBean(Orders.class).ship(this.key, 7, lock4j::isLocked)).isTrue();
+				holdInOld(lock4j);
+				assertThat(context.getBean(Orders.class).ship(this.key, 7, () -> true)).as("skipped").isNull();
+			});
 	}
 
 	@ParameterizedTest
@@ -338,15 +350,81 @@ class RedissonDeploymentTests {
 		});
 	}
 
+	@ParameterizedTest
+	@MethodSource("specialKeysKeepTheirName")
+	void keyOutsideTheListNeverReachesRedisson(String suffix) {
+		String other = "cart:" + this.key + suffix;
+		LockRequest wanted = LockRequest.of(other).withMode(LockMode.CORRECTNESS).withWaitTime(PATIENCE);
+		RedissonClient client = mock(RedissonClient.class);
+		with("redisson", client, this.withoutClient).withPropertyValues("lock.hand-over.max-time=10m")
+			.run((context) -> {
+				LockLease first = locks(context).acquireDetached(wanted);
+				first.extend(Duration.ofMinutes(20));
+				Future<String> next = this.threads.submit(() -> locks(context).execute(wanted, (lease) -> "ran"));
+				soon().until(() -> locks(context).locks().size() == 2);
+				first.close();
+				assertThat(next.get()).isEqualTo("ran");
+				LockRequest permit = LockRequest.of(other + "s").withPermits(2);
+				try (LockLease one = locks(context).acquireDetached(permit);
+						LockLease two = locks(context).acquireDetached(permit)) {
+					assertThat(reports(context)).doesNotContain("permits");
+				}
+				assertThat(locks(context).findHolder(other + "free")).isEmpty();
+				verifyNoInteractions(client);
+			});
+	}
+
 	@Test
-	void hashThatTheMethodWritesUnderTheNameSurvivesTheRelease() {
-		RedisServer redis = RedisServer.shared();
+	void locksWithAndWithoutAnRLockAreRenewedTogether() {
 		this.instance.run((context) -> {
-			locks(context).execute(this.request, (lease) -> redis.command("HSET", this.key, "item", "3"));
-			await().until(() -> Long.valueOf(-1).equals(redis.command("PTTL", this.key)));
-			assertThat(old.<String, String>getMap(this.key, StringCodec.INSTANCE).readAllMap()).hasSize(1)
-				.containsEntry("item", "3");
+			List<LockRequest> requests = Stream.of("cart:" + this.key, this.key, "user:" + this.key)
+				.map((each) -> LockRequest.of(each).withTtl(Duration.ofSeconds(3)))
+				.toList();
+			locks(context).executeAll(requests, (lease) -> {
+				soon().until(() -> locks(context).locks().stream().allMatch((lock) -> lock.renewals() > 3));
+				assertThat(store(context).list(10)).hasSize(3);
+				assertThat(this.rlock.isLocked()).isTrue();
+				return "ran";
+			});
 		});
+	}
+
+	@Test
+	void namedLockIsRefusedOnlyOnAListedKey() {
+		this.instance.run((context) -> {
+			NamedLocks named = context.getBean(NamedLocks.class);
+			String other = "document:" + this.key;
+			named.acquire(other, "ann", PATIENCE);
+			named.extend(other, "ann", PATIENCE);
+			assertThat(locks(context).tryExecute(LockRequest.of(other), (lease) -> "ran")).isEmpty();
+			assertThat(named.release(other, "ann")).isTrue();
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
+				.isThrownBy(() -> named.acquire(this.key, "ann", PATIENCE))
+				.withMessageContainingAll("lock.redisson.names", "named lock");
+			assertThat(locks(context).isLocked(this.key)).isFalse();
+		});
+	}
+
+	@Test
+	void exampleOfTheGuideWaitsForAnOldInstance() throws IOException {
+		Examples.requireIn(RedissonDeploymentTests.class, "migration.md", "Redisson");
+		String property = "lock.redisson.names=stock:*,import";
+		assertThat(Path.of("../docs/migration.md")).content().contains(property);
+		holdInOld(old.getLock("stock:" + this.key));
+		this.instance.withPropertyValues(property).withBean(StockReservations.class).run((context) -> {
+			StockReservations stock = context.getBean(StockReservations.class);
+			assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> stock.reserve(this.key));
+			old.getLock("stock:" + this.key).unlockAsync(OLD).get();
+			stock.reserve(this.key);
+		});
+	}
+
+	@Test
+	void namesMayBeAYamlList() {
+		holdInOld(this.rlock);
+		with("redisson", own, this.unlisted)
+			.withPropertyValues("lock.redisson.names[0]=import", "lock.redisson.names[1]=" + this.key)
+			.run((context) -> assertThat(locks(context).tryExecute(this.request, (lease) -> "ran")).isEmpty());
 	}
 
 	@Test
@@ -396,6 +474,8 @@ class RedissonDeploymentTests {
 	@Test
 	void whatWouldIgnoreOldInstancesDoesNotStart() {
 		assertRefused(this.withoutClient, "no RedissonClient bean");
+		assertRefused(this.instance.withPropertyValues("lock.redisson.names=import,*"), "'*' names no RLock");
+		assertRefused(this.instance.withPropertyValues("lock.redisson.name-prefix=lock4j:"), "lock4j:order:*");
 		assertRefused(with("other", old, this.instance), "@Primary");
 		assertRefused(this.withoutClient.withClassLoader(new FilteredClassLoader("org.redisson")), "class path");
 		assertRefused(withDatabase().withPropertyValues("lock.correctness.backend=transaction"), "'transaction'");
@@ -406,7 +486,7 @@ class RedissonDeploymentTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "lock.enabled=false", "lock.redisson.compatible=false" })
+	@CsvSource({ "lock.enabled=false", "lock.redisson.names=" })
 	void switchedOffNeedsNoRedisson(String property) {
 		holdInOld(this.rlock);
 		Stream.of(this.instance, this.withoutClient.withClassLoader(new FilteredClassLoader("org.redisson")))
@@ -420,7 +500,7 @@ class RedissonDeploymentTests {
 		runner.run((context) -> assertThat(context).getFailure()
 			.rootCause()
 			.isInstanceOf(InvalidLockDefinitionException.class)
-			.hasMessageContainingAll("lock.redisson.compatible", reason));
+			.hasMessageContainingAll("lock.redisson.names", reason));
 	}
 
 	private ApplicationContextRunner withDatabase() {
@@ -484,6 +564,16 @@ class RedissonDeploymentTests {
 
 	private static void close(RedissonClient client) {
 		client.shutdown(0, 5, TimeUnit.SECONDS);
+	}
+
+	@Service
+	static class StockReservations {
+
+		@DistributedLock(key = "stock:#{#sku}", waitTime = "3s")
+		public void reserve(String sku) {
+			// what was between tryLock and unlock
+		}
+
 	}
 
 	static class Orders {

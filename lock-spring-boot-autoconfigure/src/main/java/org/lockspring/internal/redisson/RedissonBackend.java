@@ -1,6 +1,8 @@
 package org.lockspring.internal.redisson;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,13 +20,14 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.backend.StoredLock;
 import org.redisson.api.RedissonClient;
 
 /**
- * Grants a lock only if both a store and Redisson do. The store is asked first, on the
- * caller's thread, where a routing {@code DataSource} sees its tenant. A process never
- * keeps one half while it waits for the other.
+ * Grants a listed lock only if both a store and Redisson do. The store is asked first, on
+ * the caller's thread, where a routing {@code DataSource} sees its tenant. A process
+ * never keeps one half while it waits for the other. Other locks only pass through.
  */
 final class RedissonBackend implements LockBackend {
 
@@ -52,7 +55,11 @@ final class RedissonBackend implements LockBackend {
 
 	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
-		String name = Objects.requireNonNull(this.names.ofStored(attempt.name()), "The caller has given up");
+		String key = Objects.requireNonNull(this.names.key(attempt.name()), "The caller has given up");
+		String name = this.names.rlock(key);
+		if (name == null) {
+			return this.store.acquire(attempt);
+		}
 		RedissonWait wait = this.waits.get(attempt.name());
 		if (wait != null && wait.isWaiting()) {
 			// Giving the entry back would signal a release, and so lead here again
@@ -87,7 +94,9 @@ final class RedissonBackend implements LockBackend {
 	/** The RLock stays with this process, and only gets the ttl of the next holder. */
 	@Override
 	public CompletionStage<Acquisition> handOver(LockEntry entry, LockAttempt attempt) {
-		RedissonEntry former = (RedissonEntry) entry;
+		if (!(entry instanceof RedissonEntry former)) {
+			return this.store.handOver(entry, attempt);
+		}
 		return this.store.handOver(former.stored(), attempt)
 			.thenCompose((answer) -> (answer instanceof Acquisition.Granted granted)
 					? grantOrGiveBack(former.hold().renew(attempt.ttl()).thenApply(Ownership.HELD::equals),
@@ -110,8 +119,27 @@ final class RedissonBackend implements LockBackend {
 	}
 
 	@Override
-	public Subscription onRelease(String name, Runnable listener) {
+	public int renewalBatchSize() {
+		return this.store.renewalBatchSize();
+	}
+
+	/** Entries without an RLock are still renewed together. */
+	@Override
+	public List<CompletionStage<Ownership>> renewAll(List<Renewal> renewals) {
+		List<Renewal> plain = renewals.stream().filter((each) -> !(each.entry() instanceof RedissonEntry)).toList();
+		Iterator<CompletionStage<Ownership>> results = plain.isEmpty() ? Collections.emptyIterator()
+				: this.store.renewAll(plain).iterator();
+		return renewals.stream()
+			.map((each) -> (each.entry() instanceof RedissonEntry both) ? both.renew(each.ttl()) : results.next())
+			.toList();
+	}
+
+	@Override
+	public @Nullable Subscription onRelease(String name, Runnable listener) {
 		Subscription signals = this.store.onRelease(name, listener);
+		if (rlock(name) == null) {
+			return signals;
+		}
 		RedissonWait wait = new RedissonWait(listener);
 		this.waits.put(name, wait);
 		return () -> {
@@ -127,7 +155,7 @@ final class RedissonBackend implements LockBackend {
 	@Override
 	public @Nullable StoredLock find(String name) {
 		StoredLock stored = this.store.find(name);
-		String rlock = this.names.ofStored(name);
+		String rlock = rlock(name);
 		if (stored != null || rlock == null) {
 			return stored;
 		}
@@ -139,6 +167,11 @@ final class RedissonBackend implements LockBackend {
 		catch (RuntimeException ex) {
 			throw RedissonHold.unavailable(ex);
 		}
+	}
+
+	private @Nullable String rlock(String name) {
+		String key = this.names.key(name);
+		return (key != null) ? this.names.rlock(key) : null;
 	}
 
 	@Override

@@ -9,15 +9,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.redisson.api.RLock;
 import org.redisson.api.RLockAsync;
-import org.redisson.api.RMap;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisException;
-import org.redisson.client.codec.StringCodec;
 
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ClassUtils;
@@ -35,11 +32,6 @@ final class RedissonHold {
 
 	private final RLock lock;
 
-	/** The hash that Redisson keeps for the lock, with one field for its holder. */
-	private final RMap<String, String> fields;
-
-	private final String client;
-
 	private final Executor blocking;
 
 	/** A lease is not bound to a thread, and no thread has a negative id. */
@@ -51,8 +43,6 @@ final class RedissonHold {
 	RedissonHold(RedissonClient client, String name, Executor blocking) {
 		// No other holder may use this object, because it remembers a lease time
 		this.lock = client.getLock(name);
-		this.fields = client.getMap(name, StringCodec.INSTANCE);
-		this.client = client.getId();
 		this.blocking = blocking;
 	}
 
@@ -82,21 +72,7 @@ final class RedissonHold {
 	}
 
 	CompletableFuture<Ownership> release() {
-		return inTurn(() -> ownership(falseIfNotOurs(this.fields.sizeAsync().thenApply((size) -> size > 1))
-			.thenCompose((shared) -> shared ? leaveOtherData() : unlockAll())));
-	}
-
-	/** Redisson would delete the whole hash, with the fields of the application. */
-	private CompletableFuture<Boolean> leaveOtherData() {
-		return this.fields.fastRemoveAsync(this.client + ":" + this.id)
-			.toCompletableFuture()
-			.thenCompose((removed) -> ifSo(removed > 0, () -> {
-				this.blocking.execute(() -> LogFactory.getLog(RedissonHold.class)
-					.error("The application has written to a Redis hash that has the name of a lock's RLock "
-							+ "(lock.redisson.compatible). The data is kept, and the lock is busy while it exists. "
-							+ "Choose another key for the lock"));
-				return this.fields.clearExpireAsync().toCompletableFuture().thenApply((cleared) -> true);
-			}));
+		return inTurn(() -> ownership(unlockAll()));
 	}
 
 	/**
@@ -166,10 +142,10 @@ final class RedissonHold {
 	static LockUnavailableException unavailable(Throwable failure) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(failure);
 		String problem = isOtherData(cause)
-				? "Redis has other data under its name, such as a semaphore or a cached value. Choose another key"
+				? "Redis has other data under its name, such as a semaphore or a cached value. List only the names of RLocks"
 				: "Redisson failed with " + cause.getClass().getSimpleName() + ". Check the RedissonClient's server";
 		// Redisson has a subclass for each error that may pass
-		return new LockUnavailableException("The RLock of a lock is unavailable (lock.redisson.compatible): " + problem,
+		return new LockUnavailableException("The RLock of a lock is unavailable (lock.redisson.names): " + problem,
 				cause, cause.getClass() != RedisException.class);
 	}
 

@@ -1,5 +1,6 @@
 package org.lockspring.internal.redisson;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -18,17 +19,16 @@ import org.lockspring.internal.NamedLockListener;
 import org.redisson.api.RedissonClient;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 
 /**
- * Adds an RLock to the locks of a template, and reports what that cannot protect. The
- * template needs this object as a participant, and the backends from {@link #addTo}.
+ * Adds an RLock to the listed locks of a template, and reports what that cannot protect.
+ * The template needs this object as a participant, and the backends from {@link #addTo}.
  */
 public final class RedissonLocks implements LeaseParticipant, NamedLockListener, AopInfrastructureBean {
 
 	private static final String REWRITE = "Rewrite all code that uses an RLock of this name in the same version";
 
-	private final Executor blocking = threads();
+	private final Executor blocking;
 
 	private final RedissonClient client;
 
@@ -36,22 +36,12 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 
 	private final LockMistakes mistakes;
 
-	public RedissonLocks(RedissonClient client, String namespace, String prefix, LockMistakes mistakes) {
+	public RedissonLocks(RedissonClient client, String namespace, String prefix, List<String> patterns,
+			LockMistakes mistakes, Executor blocking) {
 		this.client = client;
-		this.names = new RedissonNames(namespace, prefix);
+		this.names = new RedissonNames(namespace, prefix, patterns);
 		this.mistakes = mistakes;
-	}
-
-	/** Idle threads end, so the pool needs no shutdown. */
-	private static Executor threads() {
-		ThreadPoolTaskExecutor pool = new ThreadPoolTaskExecutor();
-		pool.setThreadNamePrefix("lock-redisson-");
-		pool.setDaemon(true);
-		pool.setCorePoolSize(8);
-		pool.setAllowCoreThreadTimeOut(true);
-		pool.setKeepAliveSeconds(1);
-		pool.initialize();
-		return pool;
+		this.blocking = blocking;
 	}
 
 	public LockBackends addTo(LockBackends backends) {
@@ -66,30 +56,36 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 
 	@Override
 	public void acquiring(LockRequest request) {
+		String rlock = this.names.rlock(request.key());
+		if (rlock == null) {
+			return;
+		}
 		if (request.permits() > 1) {
 			this.mistakes.suspect(subject(request),
-					"lock.redisson.compatible does not share permits with Redisson's semaphores, so old instances "
+					"lock.redisson.names does not share permits with Redisson's semaphores, so old instances "
 							+ "are not counted",
 					"If old instances use a semaphore for this work, keep it until none is left");
 		}
-		if (isHeldByCurrentThread(request.key())) {
+		if (isHeldByCurrentThread(rlock)) {
 			throw new InvalidLockDefinitionException("Lock " + request.description(),
 					"this thread holds the RLock of the same name, so it would wait for itself "
-							+ "(lock.redisson.compatible)",
+							+ "(lock.redisson.names)",
 					REWRITE);
 		}
 	}
 
 	@Override
 	public void holding(String key, String name) {
-		throw new InvalidLockDefinitionException("lock.redisson.compatible",
-				"a named lock (NamedLocks) has no RLock, so it would not exclude old instances",
-				"Use named locks after the deployment, when you have removed the property");
+		if (this.names.rlock(key) != null) {
+			throw new InvalidLockDefinitionException(RedissonNames.PROPERTY,
+					"it lists the key of a named lock (NamedLocks), which has no RLock and would not exclude old instances",
+					"Choose a key that old instances do not lock, or wait until you have removed the name from the list");
+		}
 	}
 
-	private boolean isHeldByCurrentThread(String key) {
+	private boolean isHeldByCurrentThread(String rlock) {
 		try {
-			return this.client.getLock(this.names.ofKey(key)).isHeldByCurrentThread();
+			return this.client.getLock(rlock).isHeldByCurrentThread();
 		}
 		catch (RuntimeException ex) {
 			// The acquisition reports the failure, or waits for Redis to return
@@ -102,7 +98,8 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 	public Consumer<LeaseEvent> observe(LockRequest request, String backend) {
 		Thread caller = Thread.currentThread();
 		return this.names.observe(request).andThen((event) -> {
-			if (event == LeaseEvent.RENEWING && caller.getState() != Thread.State.RUNNABLE) {
+			if (event == LeaseEvent.RENEWING && caller.getState() != Thread.State.RUNNABLE
+					&& this.names.rlock(request.key()) != null) {
 				this.blocking.execute(() -> checkWait(caller, request));
 			}
 		});
@@ -115,7 +112,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 					&& frame.getMethodName().matches("lock|tryLock"))) {
 			this.mistakes.suspect(subject(request),
 					"a thread waits for an RLock while it holds this lock. If both have the same name, the thread "
-							+ "waits for itself (lock.redisson.compatible)",
+							+ "waits for itself (lock.redisson.names)",
 					REWRITE);
 		}
 	}

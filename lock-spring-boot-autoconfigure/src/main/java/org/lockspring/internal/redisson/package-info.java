@@ -1,5 +1,5 @@
 /**
- * Adds Redisson's {@code RLock} to each lock, for a rolling deployment.
+ * Adds Redisson's {@code RLock} to the listed locks, for a rolling deployment.
  */
 @NullMarked
 package org.lockspring.internal.redisson;
