@@ -79,6 +79,8 @@ class ArchitectureTests {
 
 	private static final String REDISSON = "internal.redisson";
 
+	private static final String KAFKA = "internal.kafka";
+
 	private static final String SUBMISSION = "internal.submission";
 
 	/** What the code for both lines of Spring Boot shares. */
@@ -95,7 +97,7 @@ class ArchitectureTests {
 	 * They do not know each other.
 	 */
 	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "memory", REDISSON);
+			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "memory", REDISSON, KAFKA);
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -108,7 +110,7 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc", DATA_SOURCES)),
 			Map.entry(List.of("java.sql.."), Set.of("jdbc", DATA_SOURCES, "jpa")),
 			Map.entry(List.of("org.springframework.transaction.."),
-					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb")),
+					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", KAFKA)),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
@@ -125,6 +127,7 @@ class ArchitectureTests {
 					Set.of("web", SUBMISSION)),
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate")),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
+			Map.entry(List.of("org.springframework.kafka..", "org.apache.kafka.."), Set.of(KAFKA)),
 			Map.entry(List.of("org.redisson.."), Set.of(REDISSON)),
 			Map.entry(List.of("net.javacrumbs.."), Set.of("shedlock")));
 

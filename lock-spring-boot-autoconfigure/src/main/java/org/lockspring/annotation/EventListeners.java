@@ -2,6 +2,8 @@ package org.lockspring.annotation;
 
 import java.util.stream.Stream;
 
+import org.lockspring.assumption.LockMistakes;
+
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
@@ -36,6 +38,15 @@ final class EventListeners {
 	static boolean isRedelivered(LockedMethod method) {
 		return isKafkaListener(method)
 				|| (followsTransaction(method) && ClassUtils.isPresent(MODULITH, method.type().getClassLoader()));
+	}
+
+	/** Report a listener whose record no error handler can keep. */
+	static void checkLateFailure(LockedMethod method, LockMistakes mistakes) {
+		if (isKafkaListener(method) && method.completion() != LockedMethod.Completion.RETURN) {
+			mistakes.suspect(method.toString(),
+					"Spring Kafka acknowledges a record whose asynchronous result fails, so a busy lock can lose it",
+					"Let the listener do its work before it returns");
+		}
 	}
 
 	/** Before the commit, an exception reaches the publisher, which may rely on it. */

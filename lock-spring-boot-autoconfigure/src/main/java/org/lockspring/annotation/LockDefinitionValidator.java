@@ -247,6 +247,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods());
+		methods().forEach((method) -> EventListeners.checkLateFailure(method, LockMistakes.of(this.beanFactory)));
 		LockSenderCheck.check(this.beanFactory, methods());
 		LockSubmissionCheck.check(this.beanFactory, methods());
 		// A missing template stops the application now, and not at the first call

@@ -11,6 +11,7 @@ import org.lockspring.LockRun;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.MethodCallback;
+import org.lockspring.internal.CurrentOnce;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.OnceJob;
 import org.springframework.beans.factory.BeanFactory;
@@ -58,6 +59,8 @@ final class OnceCalls {
 			MethodCallback<@Nullable Object, Throwable> work, Function<LockRun, @Nullable Object> done)
 			throws Throwable {
 		OnceJob job = Objects.requireNonNull(Objects.requireNonNull(lock.once()).job());
+		Object outer = CurrentOnce.method();
+		CurrentOnce.set(job.repeatFailed() ? method : outer);
 		try {
 			return this.runs.get().execute(lease, job, work, (run) -> {
 				// A skipped call writes nothing, and must not be reported for an unused
@@ -74,6 +77,9 @@ final class OnceCalls {
 								+ "and its caller can mistake that for work that is done",
 						"Catch the exception around the inner call, and go on or throw an exception of your own");
 			throw new WorkAlreadyDoneException(lease.key(), inner);
+		}
+		finally {
+			CurrentOnce.set(outer);
 		}
 	}
 

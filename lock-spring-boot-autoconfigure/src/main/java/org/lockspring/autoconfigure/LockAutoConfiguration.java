@@ -69,7 +69,7 @@ import org.springframework.util.StringUtils;
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
 		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LocalTransactionConfiguration.class,
 		LockRunConfiguration.class, LockMistakeConfiguration.class, DeprecatedPropertiesConfiguration.class,
-		RedissonConfiguration.class, LockBeanAliases.class })
+		RedissonConfiguration.class, KafkaProtection.class, LockBeanAliases.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

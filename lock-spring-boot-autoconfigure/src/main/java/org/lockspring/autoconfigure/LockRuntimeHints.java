@@ -1,12 +1,14 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
+import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.internal.jdbc.Routing;
 
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
@@ -51,6 +53,17 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy",
 				(type) -> type.withField("readOnlyDataSource"));
+		Map.of("DefaultAfterRollbackProcessor", "backOff", "FailedRecordProcessor", "failureTracker",
+				"FailedRecordTracker", "recoverer")
+			.forEach((name, field) -> reflection.registerTypeIfPresent(classLoader,
+					"org.springframework.kafka.listener." + name, (type) -> type.withField(field)));
+		String producer = "org.apache.kafka.clients.producer.Producer";
+		if (ClassUtils.isPresent(producer, classLoader)) {
+			hints.proxies()
+				.registerJdkProxy(
+						AopProxyUtils.completeJdkProxyInterfaces(ClassUtils.resolveClassName(producer, classLoader)));
+			reflection.registerType(TypeReference.of(producer), MemberCategory.INVOKE_PUBLIC_METHODS);
+		}
 		reflection.registerType(ReflectiveMethodInvocation.class, (type) -> type.withField("currentInterceptorIndex"));
 		reflection.registerType(ApplicationListenerMethodAdapter.class,
 				(type) -> type.withMethod("getTargetMethod", List.of(), ExecutableMode.INVOKE));

@@ -2,8 +2,12 @@ package org.lockspring.messaging;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -17,6 +21,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,7 +29,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.memory.LockFaults;
+import org.lockspring.testing.Examples;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.context.ApplicationContext;
@@ -35,6 +45,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
+import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.RecordInterceptor;
@@ -43,22 +54,26 @@ import org.springframework.kafka.test.condition.EmbeddedKafkaCondition;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.backoff.FixedBackOff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** The recipes for Kafka in docs/events.md. Each of two instances has one partition. */
+/** What docs/events.md says about Kafka. Of two instances, each has one partition. */
 @Tag("slow")
 @UsesServer("h2")
-@EmbeddedKafka(partitions = 2, topics = KafkaRecipeTests.TOPIC,
+@EmbeddedKafka(partitions = 2, topics = { KafkaRecipeTests.TOPIC, "forwarded" },
 		brokerProperties = { "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
-				"transaction.state.log.num.partitions=1", "offsets.topic.num.partitions=1" })
+				"transaction.state.log.num.partitions=1", "offsets.topic.num.partitions=1",
+				"group.initial.rebalance.delay.ms=0" })
 class KafkaRecipeTests {
 
 	static final String TOPIC = "paid-orders";
 
 	private static final int DEFAULT_ATTEMPTS = 10;
+
+	private final String topic = UUID.randomUUID().toString();
 
 	private final Shop shop = new Shop();
 
@@ -73,14 +88,14 @@ class KafkaRecipeTests {
 	@CsvSource({ "jdbc, false", "transaction, true" })
 	void duplicateWaitsForItsRivalAndBothAreAcknowledgedAfterOneCommit(String backend, boolean transactional)
 			throws Exception {
-		List<ApplicationContext> instances = List.of(start(backend, transactional, "first-"),
-				start(backend, transactional, "second-"));
+		List<ApplicationContext> instances = List.of(start(backend, transactional, Rewards.class, BusyDeliveries.class),
+				start(backend, transactional, Rewards.class, BusyDeliveries.class));
 		await().atMost(60, TimeUnit.SECONDS)
 			.until(() -> instances.stream().allMatch(KafkaRecipeTests::hasOnePartition));
 		this.shop.stallNextRun();
-		long original = send(0);
+		long original = send(TOPIC, 0, "ann");
 		await().atMost(30, TimeUnit.SECONDS).until(() -> this.shop.runs() == 1);
-		long duplicate = send(1);
+		long duplicate = send(TOPIC, 1, "ann");
 		await().atMost(60, TimeUnit.SECONDS)
 			.until(() -> instances.stream()
 				.anyMatch((instance) -> instance.getBean(BusyDeliveries.class).count.get() > DEFAULT_ATTEMPTS));
@@ -91,22 +106,91 @@ class KafkaRecipeTests {
 		assertThat(this.shop.points()).isOne();
 	}
 
-	@Test
-	void examplesAreThoseOfTheGuide() throws IOException {
-		Shop.requireExamplesIn("Kafka", KafkaRecipeTests.class);
+	@ParameterizedTest
+	@CsvSource({ "false, false, busy", "false, true, unavailable", "true, false, unavailable" })
+	void onlyARecordThatFailsByItselfIsDropped(boolean transactional, boolean batch, String fault) throws Exception {
+		ApplicationContext instance = startOnOwnTopic(transactional, Work.class, batch ? Batches.class : Records.class);
+		Work work = instance.getBean(Work.class);
+		LockFaults faults = instance.getBean(LockFaults.class);
+		if (fault.equals("busy")) {
+			faults.makeBusy("work");
+		}
+		else {
+			faults.makeUnavailable();
+		}
+		send(this.topic, 0, "first");
+		soon().until(() -> work.attemptsOf("first") > DEFAULT_ATTEMPTS);
+		faults.reset();
+		soon().until(() -> work.done.contains("first"));
+		send(this.topic, 0, "poison");
+		soon().until(() -> work.attemptsOf("poison") > 0);
+		send(this.topic, 0, "last");
+		soon().until(() -> work.done.contains("last"));
+		assertThat(work.attemptsOf("poison")).isEqualTo(DEFAULT_ATTEMPTS);
 	}
 
-	private ApplicationContext start(String backend, boolean transactional, String name) {
-		List<String> properties = new ArrayList<>(List.of("lock.correctness.backend=" + backend,
+	@ParameterizedTest
+	@CsvSource({ "false, handler, 2", "true, back-off, 2", "true, recoverer, 10" })
+	void errorHandlingOfTheApplicationIsKept(boolean transactional, String own, int attempts) throws Exception {
+		ApplicationContext instance = startOnOwnTopic(transactional, Work.class, Records.class,
+				Map.of("handler", OwnHandler.class, "back-off", OwnBackOff.class, "recoverer", OwnRecoverer.class)
+					.get(own));
+		Work work = instance.getBean(Work.class);
+		instance.getBean(LockFaults.class).makeBusy("work");
+		send(this.topic, 0, "first");
+		send(this.topic, 0, "last");
+		soon().until(() -> work.attemptsOf("last") > 0 || work.attemptsOf("first") > attempts);
+		assertThat(work.attemptsOf("first")).isEqualTo(attempts);
+	}
+
+	@Test
+	void recordThatCommitsAfterTheCompletionRecordIsReported() throws Exception {
+		ApplicationContext instance = startOnOwnTopic(true, Forwarder.class, Forwards.class);
+		Forwards forwards = instance.getBean(Forwards.class);
+		send(this.topic, 0, "first");
+		soon().until(() -> instance.getBean(Forwarder.class).ended);
+		forwards.withoutListener();
+		assertThat(reports(instance)).satisfiesExactly(
+				(report) -> assertThat(report).contains("Forwards#inListenersTransaction",
+						"commits after the database"),
+				(report) -> assertThat(report).contains("Forwards#withoutListener"));
+	}
+
+	@Test
+	void listenerWithAnAsynchronousResultIsReported() {
+		assertThat(reports(startOnOwnTopic(false, Asynchronous.class))).singleElement()
+			.asString()
+			.contains("Asynchronous#on", "a busy lock can lose it");
+	}
+
+	private static List<String> reports(ApplicationContext instance) {
+		return instance.getBean(LockMistakes.class).listWithSuspected().stream().map(Object::toString).toList();
+	}
+
+	@Test
+	void examplesAreThoseOfTheGuide() throws IOException {
+		Examples.requireIn(KafkaRecipeTests.class, "events.md", "Kafka");
+	}
+
+	private ApplicationContext start(String backend, boolean transactional, Class<?>... types) {
+		List<Class<?>> beans = new ArrayList<>(List.of(types));
+		List<String> properties = new ArrayList<>(List.of("lock.correctness.backend=" + backend, "topic=" + this.topic,
 				"spring.kafka.bootstrap-servers=" + this.brokers, "spring.kafka.consumer.auto-offset-reset=earliest",
 				"spring.kafka.consumer.heartbeat-interval=200ms", "spring.kafka.consumer.fetch-max-wait=50ms"));
 		if (transactional) {
-			properties.add("spring.kafka.producer.transaction-id-prefix=" + name);
+			beans.add(KafkaTransactions.class);
+			properties.add("spring.kafka.producer.transaction-id-prefix=" + UUID.randomUUID());
 		}
-		return this.shop.start(".*[.]KafkaAutoConfiguration",
-				List.of(Rewards.class, BusyDeliveries.class,
-						transactional ? KafkaTransactions.class : KafkaRetries.class),
-				properties.toArray(String[]::new));
+		return this.shop.start(".*[.]KafkaAutoConfiguration", beans, properties.toArray(String[]::new));
+	}
+
+	private ApplicationContext startOnOwnTopic(boolean transactional, Class<?>... types) {
+		EmbeddedKafkaCondition.getBroker().addTopics(this.topic);
+		return start("jdbc", transactional, types);
+	}
+
+	private static ConditionFactory soon() {
+		return await().atMost(60, TimeUnit.SECONDS);
 	}
 
 	private static boolean hasOnePartition(ApplicationContext instance) {
@@ -117,10 +201,10 @@ class KafkaRecipeTests {
 	}
 
 	/** Return the offset of the record. */
-	private long send(int partition) throws Exception {
+	private long send(String name, int partition, String value) throws Exception {
 		try (KafkaProducer<String, String> producer = new KafkaProducer<>(Map.of("bootstrap.servers", this.brokers),
 				new StringSerializer(), new StringSerializer())) {
-			return producer.send(new ProducerRecord<>(TOPIC, partition, "17", "ann")).get().offset();
+			return producer.send(new ProducerRecord<>(name, partition, "17", value)).get().offset();
 		}
 	}
 
@@ -153,6 +237,146 @@ class KafkaRecipeTests {
 
 	}
 
+	static class Work {
+
+		private final List<String> attempts = new CopyOnWriteArrayList<>();
+
+		private final List<String> done = new CopyOnWriteArrayList<>();
+
+		private final LockTemplate locks;
+
+		Work(LockTemplate locks) {
+			this.locks = locks;
+		}
+
+		void on(String value) {
+			this.attempts.add(value);
+			this.locks.execute(LockRequest.of("work"), (lease) -> {
+				if (value.equals("poison")) {
+					throw new IllegalStateException("The record is invalid");
+				}
+				return this.done.add(value);
+			});
+		}
+
+		int attemptsOf(String value) {
+			return Collections.frequency(this.attempts, value);
+		}
+
+	}
+
+	record Records(Work work) {
+
+		@KafkaListener(topics = "${topic}", groupId = "${topic}")
+		void on(String value) {
+			this.work.on(value);
+		}
+
+	}
+
+	record Batches(Work work) {
+
+		@KafkaListener(topics = "${topic}", groupId = "${topic}", batch = "true")
+		void on(List<String> values) {
+			values.forEach(this.work::on);
+		}
+
+	}
+
+	static class OwnHandler extends DefaultErrorHandler {
+
+		OwnHandler() {
+			super(new FixedBackOff(0, 1));
+		}
+
+	}
+
+	static class OwnBackOff {
+
+		@Bean
+		DefaultAfterRollbackProcessor<Object, Object> processor() {
+			return new DefaultAfterRollbackProcessor<>(new FixedBackOff(0, 1));
+		}
+
+	}
+
+	static class OwnRecoverer {
+
+		@Bean
+		DefaultAfterRollbackProcessor<Object, Object> processor() {
+			return new DefaultAfterRollbackProcessor<>((record, failure) -> {
+			});
+		}
+
+	}
+
+	static class Forwarder {
+
+		private final Forwards forwards;
+
+		private volatile boolean ended;
+
+		Forwarder(Forwards forwards) {
+			this.forwards = forwards;
+		}
+
+		@KafkaListener(topics = "${topic}", groupId = "${topic}")
+		void on(String value) {
+			this.forwards.inOwnTransaction();
+			this.forwards.withoutOnce();
+			this.forwards.atMostOnce();
+			this.forwards.inListenersTransaction();
+			this.ended = true;
+		}
+
+	}
+
+	static class Forwards {
+
+		private final KafkaTemplate<String, String> kafka;
+
+		Forwards(KafkaTemplate<String, String> kafka) {
+			this.kafka = kafka;
+		}
+
+		@DistributedLock(key = "own", mode = LockMode.CORRECTNESS, once = "forever")
+		public void inOwnTransaction() {
+			this.kafka.executeInTransaction((operations) -> operations.send("forwarded", "text")).join();
+		}
+
+		@DistributedLock("plain")
+		public void withoutOnce() {
+			this.kafka.send("forwarded", "text").join();
+		}
+
+		@DistributedLock(key = "at-most", mode = LockMode.CORRECTNESS, once = "forever", repeatFailed = false)
+		@Transactional
+		public void atMostOnce() {
+			this.kafka.send("forwarded", "text").join();
+		}
+
+		@DistributedLock(key = "listener", mode = LockMode.CORRECTNESS, once = "forever")
+		public void inListenersTransaction() {
+			this.kafka.send("forwarded", "text").join();
+		}
+
+		@DistributedLock(key = "job", mode = LockMode.CORRECTNESS, once = "forever")
+		public void withoutListener() {
+			this.kafka.send("forwarded", "text").join();
+		}
+
+	}
+
+	static class Asynchronous {
+
+		@KafkaListener(topics = "${topic}", groupId = "${topic}", autoStartup = "false")
+		@DistributedLock("asynchronous")
+		public CompletableFuture<Void> on(String value) {
+			return CompletableFuture.allOf();
+		}
+
+	}
+
 	@Component
 	static class Rewards {
 
@@ -171,27 +395,12 @@ class KafkaRecipeTests {
 	}
 
 	@Configuration
-	static class KafkaRetries {
-
-		@Bean
-		DefaultErrorHandler errorHandler() {
-			return new DefaultErrorHandler(new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS));
-		}
-
-	}
-
-	@Configuration
 	static class KafkaTransactions {
 
 		@Bean
 		@Primary
 		JdbcTransactionManager transactionManager(DataSource dataSource) {
 			return new JdbcTransactionManager(dataSource);
-		}
-
-		@Bean
-		DefaultAfterRollbackProcessor<Object, Object> afterRollbackProcessor() {
-			return new DefaultAfterRollbackProcessor<>(new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS));
 		}
 
 	}

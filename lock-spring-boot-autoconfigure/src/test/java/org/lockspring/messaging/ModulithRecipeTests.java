@@ -18,6 +18,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.Examples;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.aop.interceptor.AsyncUncaughtExceptionHandler;
@@ -140,7 +141,7 @@ class ModulithRecipeTests {
 
 	@Test
 	void examplesAreThoseOfTheGuide() throws IOException {
-		Shop.requireExamplesIn("Spring Modulith", ModulithRecipeTests.class);
+		Examples.requireIn(ModulithRecipeTests.class, "events.md", "Spring Modulith");
 	}
 
 	/** Tells how the asynchronous calls have ended. */

@@ -1,8 +1,5 @@
 package org.lockspring.messaging;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -10,7 +7,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -37,8 +33,6 @@ final class Shop implements AutoCloseable {
 
 	private static final String AUTO_CONFIGURATIONS = "org[.]lockspring[.].*|.*[.](Aop|DataSource|Jackson|"
 			+ "DataSourceTransactionManager|JdbcTemplate|Transaction)AutoConfiguration";
-
-	private static final Pattern EXAMPLE = Pattern.compile("```java\n([^`]+)```");
 
 	private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
 
@@ -119,23 +113,6 @@ final class Shop implements AutoCloseable {
 		failStalledRun();
 		this.instances.forEach(ConfigurableApplicationContext::close);
 		this.jdbc.execute("SHUTDOWN");
-	}
-
-	/**
-	 * Require that a test class contains the examples of a section, and their imports.
-	 */
-	static void requireExamplesIn(String heading, Class<?> test) throws IOException {
-		String source = code(Files.readString(Path.of("src/test/java", test.getName().replace('.', '/') + ".java")));
-		List<String> parts = Stream.of(Files.readString(Path.of("../docs/events.md")).split("(?m)^## "))
-			.filter((section) -> section.startsWith(heading + "\n"))
-			.flatMap((section) -> EXAMPLE.matcher(section).results())
-			.flatMap((example) -> Stream.of(example.group(1).split("(?m)(?=^import |^@)")))
-			.toList();
-		assertThat(parts).isNotEmpty().allSatisfy((part) -> assertThat(source).contains(code(part)));
-	}
-
-	private static String code(String text) {
-		return text.replace("static class", "class").replaceAll("\\s+", "");
 	}
 
 	private final class ObservedJdbc extends JdbcTemplate {
