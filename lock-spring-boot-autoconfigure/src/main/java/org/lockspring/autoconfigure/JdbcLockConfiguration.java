@@ -32,7 +32,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /**
  * Configures the backend 'jdbc' if a property names it or no other backend is available:
  * most applications have a database, and few of them want their locks there if they have
- * something faster. This configuration must therefore follow those of all other backends.
+ * something faster. This configuration must therefore follow those of all other backends,
+ * except 'mongodb'.
  */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass({ JdbcTemplate.class, DataSourceScriptDatabaseInitializer.class })
@@ -112,6 +113,7 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 		}
 
 		@ConditionalOnMissingBean(LockBackend.class)
+		@Conditional(OnModeOutsideMongo.class)
 		static class NoOtherBackend {
 
 		}

@@ -64,12 +64,15 @@ import org.springframework.util.StringUtils;
 		"org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration",
 		"org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
 		"org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
+		"org.springframework.boot.data.mongodb.autoconfigure.DataMongoAutoConfiguration",
+		"org.springframework.boot.autoconfigure.data.mongo.MongoDataAutoConfiguration",
 		"org.springframework.cloud.zookeeper.ZookeeperAutoConfiguration" })
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
-		JdbcLockConfiguration.class, TransactionLockConfiguration.class, LocalTransactionConfiguration.class,
-		LockRunConfiguration.class, LockMistakeConfiguration.class, DeprecatedPropertiesConfiguration.class,
-		RedissonConfiguration.class, KafkaProtection.class, LockBeanAliases.class })
+		JdbcLockConfiguration.class, MongoLockConfiguration.class, TransactionLockConfiguration.class,
+		LocalTransactionConfiguration.class, LockRunConfiguration.class, LockMistakeConfiguration.class,
+		DeprecatedPropertiesConfiguration.class, RedissonConfiguration.class, KafkaProtection.class,
+		LockBeanAliases.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

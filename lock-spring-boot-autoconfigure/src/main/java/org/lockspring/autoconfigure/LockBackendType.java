@@ -56,7 +56,14 @@ public enum LockBackendType {
 	/**
 	 * The memory of this process, for tests.
 	 */
-	MEMORY("org.lockspring:lock-spring-boot-starter", "none is needed");
+	MEMORY("org.lockspring:lock-spring-boot-starter", "none is needed"),
+
+	/**
+	 * A collection in MongoDB.
+	 */
+	MONGODB("org.springframework.boot:spring-boot-starter-data-mongodb", """
+			spring.mongodb.*, or spring.data.mongodb.* on Spring Boot 3; of several MongoDatabaseFactory beans, one is \
+			@Primary; the reactive driver alone is not enough""");
 
 	private final String dependency;
 

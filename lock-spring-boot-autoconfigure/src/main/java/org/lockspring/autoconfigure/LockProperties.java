@@ -56,6 +56,7 @@ import org.springframework.util.StringUtils;
  * @param limits Limits of one call.
  * @param onMistake What happens when a definition or a property is valid, but does not
  * protect what its author expects.
+ * @param mongodb Settings of the backend 'mongodb'.
  * @since 0.1.0
  */
 @ConfigurationProperties("lock")
@@ -66,7 +67,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 		@DefaultValue Assumptions assumptions, @DefaultValue Annotation annotation, @DefaultValue Fencing fencing,
 		@DefaultValue Once once, @DefaultValue Redis redis, @DefaultValue Redlock redlock, @DefaultValue Jdbc jdbc,
 		@DefaultValue Etcd etcd, @DefaultValue ZooKeeper zookeeper, @DefaultValue ShedLock shedlock,
-		@DefaultValue Limits limits, @DefaultValue("warn") OnMistake onMistake) implements AopInfrastructureBean {
+		@DefaultValue Limits limits, @DefaultValue("warn") OnMistake onMistake,
+		@DefaultValue MongoStore mongodb) implements AopInfrastructureBean {
 
 	/** Create the properties. */
 	@ConstructorBinding
@@ -98,6 +100,21 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 		this(enabled, namespace, instanceName, ttl, waitTime, onLoss, renewal, handOver, efficiency, correctness,
 				assumptions, annotation, fencing, once, redis, redlock, jdbc, etcd, zookeeper, shedlock,
 				defaults(Limits.class), OnMistake.WARN);
+	}
+
+	/**
+	 * Create the properties, with the defaults of the backend 'mongodb'.
+	 * @deprecated in favor of the canonical constructor
+	 */
+	@Deprecated(since = "0.1.0")
+	public LockProperties(boolean enabled, @Nullable String namespace, @Nullable String instanceName, Duration ttl,
+			Duration waitTime, OnLoss onLoss, Renewal renewal, HandOver handOver, Efficiency efficiency,
+			Correctness correctness, Assumptions assumptions, Annotation annotation, Fencing fencing, Once once,
+			Redis redis, Redlock redlock, Jdbc jdbc, Etcd etcd, ZooKeeper zookeeper, ShedLock shedlock, Limits limits,
+			OnMistake onMistake) {
+		this(enabled, namespace, instanceName, ttl, waitTime, onLoss, renewal, handOver, efficiency, correctness,
+				assumptions, annotation, fencing, once, redis, redlock, jdbc, etcd, zookeeper, shedlock, limits,
+				onMistake, defaults(MongoStore.class));
 	}
 
 	private static <T> T defaults(Class<T> type) {
@@ -335,6 +352,16 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * @param timeout Time that one statement may take, rounded up to seconds.
 	 */
 	public record Jdbc(@DefaultValue("7d") Duration retention, @DefaultValue("5s") Duration timeout) {
+
+	}
+
+	/**
+	 * Settings of the backend 'mongodb'.
+	 *
+	 * @param retention Time for which the document of a lock is kept after its last use.
+	 * @param timeout Time that one request may take, including the wait for a primary.
+	 */
+	public record MongoStore(@DefaultValue("7d") Duration retention, @DefaultValue("5s") Duration timeout) {
 
 	}
 

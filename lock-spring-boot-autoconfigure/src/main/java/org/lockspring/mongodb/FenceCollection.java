@@ -22,6 +22,8 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.StoredOwner;
 
+import static org.lockspring.mongodb.Expressions.call;
+
 /**
  * The collection {@code lock_fence}, which has one document with the newest token of each
  * resource. Each document carries its own expiry time, so applications that share the
@@ -105,10 +107,6 @@ record FenceCollection(MongoDatabase database, Duration timeout, Duration retent
 
 	private static String stored(String text) {
 		return StoredOwner.fit(text, Integer.MAX_VALUE);
-	}
-
-	private static Document call(String operator, Object... arguments) {
-		return new Document(operator, List.of(arguments));
 	}
 
 }

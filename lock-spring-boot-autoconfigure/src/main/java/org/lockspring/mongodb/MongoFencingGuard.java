@@ -106,8 +106,7 @@ public final class MongoFencingGuard implements FencingGuard, AopInfrastructureB
 	}
 
 	private static void requireTransactions(MongoDatabase database) {
-		Document hello = database.runCommand(new Document("hello", 1));
-		if (!hello.containsKey("setName") && !"isdbgrid".equals(hello.get("msg"))) {
+		if (new Deployment(database.runCommand(new Document("hello", 1))).isStandalone()) {
 			throw new InvalidLockDefinitionException("lock.fencing.mongodb.enabled",
 					"MongoDB is a standalone server, which has no transactions",
 					"Run it as a replica set (one member is enough), or remove the property and use FencedDocuments");

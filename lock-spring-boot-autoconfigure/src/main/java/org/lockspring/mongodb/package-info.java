@@ -1,5 +1,5 @@
 /**
- * Data in MongoDB that only the latest holder of a lock can change.
+ * Locks in MongoDB, and data there that only the latest holder of a lock can change.
  */
 @NullMarked
 package org.lockspring.mongodb;

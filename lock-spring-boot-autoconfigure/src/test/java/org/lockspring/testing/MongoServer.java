@@ -31,10 +31,11 @@ public final class MongoServer implements AutoCloseable {
 
 	private final MongoClient client;
 
-	private MongoServer(String... options) {
-		List<String> command = new ArrayList<>(List.of(InstalledServer.MONGODB.program().toString(), "--dbpath",
-				this.directory.toString(), "--bind_ip", "127.0.0.1", "--port", String.valueOf(this.port),
-				"--nounixsocket", "--wiredTigerCacheSizeGB", "0.25", "--setParameter", "enableTestCommands=1"));
+	private MongoServer(List<String> launcher, String... options) {
+		List<String> command = new ArrayList<>(launcher);
+		command.addAll(List.of(InstalledServer.MONGODB.program().toString(), "--dbpath", this.directory.toString(),
+				"--bind_ip", "127.0.0.1", "--port", String.valueOf(this.port), "--nounixsocket",
+				"--wiredTigerCacheSizeGB", "0.25", "--setParameter", "enableTestCommands=1"));
 		command.addAll(List.of(options));
 		this.process = ServerProcess.start(this.directory, command);
 		await(() -> this.process.log().contains("Waiting for connections"));
@@ -48,7 +49,7 @@ public final class MongoServer implements AutoCloseable {
 	 * @return a server that responds
 	 */
 	public static MongoServer startStandalone() {
-		return new MongoServer();
+		return new MongoServer(List.of());
 	}
 
 	/**
@@ -57,17 +58,52 @@ public final class MongoServer implements AutoCloseable {
 	 */
 	public static synchronized MongoServer shared() {
 		if (shared == null) {
-			MongoServer server = new MongoServer("--replSet", "rs", "--setParameter", "ttlMonitorSleepSecs=1");
-			server
-				.admin(Document.parse("{ replSetInitiate: { _id: 'rs', members: [{ _id: 0, host: '127.0.0.1:%d' }] } }"
-					.formatted(server.port)));
-			server.await(server::isPrimary);
-			shared = server;
+			shared = startReplicaSet(1, List.of()).get(0);
 		}
 		return shared;
 	}
 
-	private boolean isPrimary() {
+	/** Start a dedicated replica set of one member, whose clock can be stepped. */
+	public static MongoServer start(SteppedClock clock) {
+		return startReplicaSet(1, clock.command()).get(0);
+	}
+
+	/**
+	 * Start a dedicated replica set that replaces its primary within a few seconds.
+	 * @return the members, of which one is the primary
+	 */
+	public static List<MongoServer> startReplicaSet(int size) {
+		return startReplicaSet(size, List.of());
+	}
+
+	private static List<MongoServer> startReplicaSet(int size, List<String> launcher) {
+		List<MongoServer> servers = new ArrayList<>();
+		List<Document> members = new ArrayList<>();
+		for (int i = 0; i < size; i++) {
+			servers.add(new MongoServer(launcher, "--replSet", "rs", "--setParameter", "ttlMonitorSleepSecs=1"));
+			members.add(new Document("_id", i).append("host", servers.get(i).address()));
+		}
+		MongoServer first = servers.get(0);
+		first.admin(new Document("replSetInitiate", new Document("_id", "rs").append("members", members)
+			.append("settings", Document.parse("{ electionTimeoutMillis: 3000, heartbeatIntervalMillis: 500 }"))));
+		first.await(() -> servers.stream().anyMatch(MongoServer::isPrimary));
+		return servers;
+	}
+
+	public int port() {
+		return this.port;
+	}
+
+	public String address() {
+		return "127.0.0.1:" + this.port;
+	}
+
+	/** Kill the process with signal 9. */
+	public void kill() {
+		this.process.kill();
+	}
+
+	public boolean isPrimary() {
 		try {
 			return admin(new Document("hello", 1)).getBoolean("isWritablePrimary");
 		}

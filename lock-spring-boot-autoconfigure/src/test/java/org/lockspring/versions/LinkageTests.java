@@ -95,6 +95,10 @@ class LinkageTests {
 		if (!ClassUtils.isPresent("org.springframework.boot.r2dbc.ConnectionFactoryBuilder", this.classPath)) {
 			alternatives.keySet().removeIf((user) -> user.contains(" R2dbc"));
 		}
+		// The same holds for the MongoDB module of Spring Boot 4, which nothing adds
+		alternatives.keySet()
+			.removeIf((user) -> user.contains(" DataMongo")
+					|| (!VERSION.startsWith("3.") && user.contains(" MongoData")));
 		assertThat(alternatives).hasSizeGreaterThan(5)
 			.allSatisfy((user, names) -> assertThat(names).as(user)
 				.anyMatch((name) -> ClassUtils.isPresent(name, this.classPath)));

@@ -1,0 +1,38 @@
+package org.lockspring.mongodb;
+
+import java.util.List;
+
+import org.bson.Document;
+
+/**
+ * What kind of server a client is connected to.
+ *
+ * @param hello the response to the command of that name
+ */
+record Deployment(Document hello) {
+
+	boolean isReplicaSet() {
+		return this.hello.containsKey("setName");
+	}
+
+	boolean isSharded() {
+		return "isdbgrid".equals(this.hello.get("msg"));
+	}
+
+	boolean isStandalone() {
+		return !isReplicaSet() && !isSharded();
+	}
+
+	String describe() {
+		if (!isReplicaSet()) {
+			return isSharded() ? "a sharded cluster, which is untested" : "a standalone server";
+		}
+		return "replica set '%s', electable members: %d, arbiters: %d".formatted(this.hello.get("setName"),
+				count("hosts"), count("arbiters"));
+	}
+
+	private int count(String members) {
+		return this.hello.getList(members, String.class, List.of()).size();
+	}
+
+}

@@ -1,0 +1,255 @@
+package org.lockspring.mongodb;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+import com.mongodb.client.MongoDatabase;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.Assumption;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.backend.StoredLock;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.TokenLimit;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+
+/**
+ * Locks in the collection {@code lock_entry} of a MongoDB database.
+ * <p>
+ * One request acquires a lock, and one releases it. Each goes to the primary with the
+ * write concern {@code majority}, outside the caller's session and transaction. Only the
+ * server's clock decides whether a lock has expired.
+ * <p>
+ * In a replica set, tokens increase as long as a majority keeps its data. On a standalone
+ * server, the clock must also not step back by more than the retention.
+ *
+ * @since 0.1.0
+ */
+public final class MongoLockBackend implements LockBackend, AopInfrastructureBean {
+
+	private final MongoDatabaseFactory factory;
+
+	private final Duration retention;
+
+	private final Duration timeout;
+
+	/** The prepared databases, by name. A factory may have one for each tenant. */
+	private final Map<String, Deployment> prepared = new ConcurrentHashMap<>();
+
+	/** The thread that withdraws an attempt may have no tenant. */
+	private final Map<LockAttempt, LockCollection> unanswered = Collections.synchronizedMap(new WeakHashMap<>());
+
+	/**
+	 * Create a backend. Does not connect.
+	 * @param factory the database, which may depend on the thread that acquires a lock;
+	 * renewal and release use the same one. It must not be bound to a session
+	 * @param retention how long the document of a lock remains after its last use, at
+	 * least 1 s
+	 * @param timeout how long one request may take, including the wait for a primary, at
+	 * least 1 ms
+	 */
+	public MongoLockBackend(MongoDatabaseFactory factory, Duration retention, Duration timeout) {
+		if (retention.toSeconds() < 1) {
+			throw new InvalidLockDefinitionException("lock.mongodb.retention", retention + " is below one second",
+					"Set it for example to 7d");
+		}
+		if (timeout.toMillis() < 1) {
+			throw new InvalidLockDefinitionException("lock.mongodb.timeout", timeout + " is below one millisecond",
+					"Set it for example to 5s");
+		}
+		this.factory = factory;
+		this.retention = retention;
+		this.timeout = timeout;
+	}
+
+	@Override
+	public String name() {
+		return "mongodb";
+	}
+
+	@Override
+	public boolean supports(LockMode mode) {
+		return true;
+	}
+
+	@Override
+	public boolean supportsProbe() {
+		try {
+			database();
+			return true;
+		}
+		catch (LockUnavailableException ex) {
+			return false;
+		}
+	}
+
+	private MongoDatabase database() {
+		try {
+			return Objects.requireNonNull(this.factory.getMongoDatabase(), "it has returned null");
+		}
+		catch (RuntimeException ex) {
+			throw new LockUnavailableException("The MongoDatabaseFactory has no database for the locks of this thread: "
+					+ ex.getMessage() + ". Choose the tenant before you acquire the lock", ex, false);
+		}
+	}
+
+	/** Return the collection of the calling thread. Does not connect. */
+	private LockCollection collection() {
+		MongoDatabase database = database();
+		// That is how Spring Data binds a session, and it hides the target
+		if (AopUtils.isAopProxy(database)) {
+			throw new InvalidLockDefinitionException("The backend 'mongodb'",
+					"its MongoDatabaseFactory returns a proxy, so locks could join a session and its transaction",
+					"Declare a MongoLockBackend bean with a SimpleMongoClientDatabaseFactory");
+		}
+		return new LockCollection(database, this.retention, this.timeout);
+	}
+
+	/** Holds no monitor, so that callers do not queue for a server that is down. */
+	private Deployment prepare(LockCollection collection) {
+		Deployment deployment = this.prepared.get(collection.databaseName());
+		if (deployment == null) {
+			deployment = collection.deployment();
+			collection.prepare();
+			this.prepared.put(collection.databaseName(), deployment);
+		}
+		return deployment;
+	}
+
+	@Override
+	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
+		return CompletableFuture.completedFuture(acquire(attempt, attempt.owner()));
+	}
+
+	@Override
+	public CompletionStage<Acquisition> handOver(LockEntry entry, LockAttempt attempt) {
+		return CompletableFuture.completedFuture(acquire(attempt, ((MongoEntry) entry).attempt().owner()));
+	}
+
+	private Acquisition acquire(LockAttempt attempt, String predecessor) {
+		String failure = "Lock " + attempt.description() + " could not be acquired";
+		LockCollection collection;
+		Deployment deployment;
+		try {
+			collection = collection();
+			deployment = LockRequests.send(failure, () -> prepare(collection));
+		}
+		catch (LockUnavailableException ex) {
+			return new Acquisition.Refused(ex);
+		}
+		try {
+			return answer(collection, attempt,
+					LockRequests.send(failure, () -> collection.acquire(attempt, predecessor, deployment)));
+		}
+		catch (LockUnavailableException ex) {
+			if (!ex.isRetryable()) {
+				return new Acquisition.Refused(ex);
+			}
+			this.unanswered.put(attempt, collection);
+			throw ex;
+		}
+	}
+
+	private Acquisition answer(LockCollection collection, LockAttempt attempt, StoredLock holder) {
+		if (!holder.owner().equals(attempt.owner())) {
+			return new Acquisition.Busy(holder.remaining(), holder.owner());
+		}
+		FencingToken token = (attempt.mode() == LockMode.CORRECTNESS)
+				? new FencingToken(Objects.requireNonNull(holder.token()), attempt.owner()) : null;
+		// Any other factory, even a subclass, may give the next caller another database
+		boolean transferable = this.factory.getClass() == SimpleMongoClientDatabaseFactory.class;
+		return new Acquisition.Granted(new MongoEntry(collection, attempt, token, transferable));
+	}
+
+	@Override
+	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
+		LockCollection collection = this.unanswered.get(attempt);
+		return (collection != null) ? release(collection, attempt) : CompletableFuture.completedFuture(true);
+	}
+
+	@Override
+	public CompletionStage<Boolean> delete(StoredLock lock) {
+		return release(collection(), lock.toAttempt());
+	}
+
+	private static CompletionStage<Boolean> release(LockCollection collection, LockAttempt attempt) {
+		return CompletableFuture
+			.completedFuture(LockRequests.send("Lock " + attempt.description() + " could not be released",
+					() -> collection.release(attempt.name(), attempt.owner())));
+	}
+
+	@Override
+	public List<StoredLock> findAll(String prefix, int limit) {
+		return LockRequests.send("The holders of locks could not be read", () -> collection().findAll(prefix, limit));
+	}
+
+	@Override
+	public @Nullable StoredLock find(String name) {
+		return LockRequests.send("The holder of '" + name + "' could not be read", () -> collection().find(name));
+	}
+
+	@Override
+	public boolean supportsNamedLocks() {
+		return true;
+	}
+
+	@Override
+	public LockEntry resume(StoredLock lock) {
+		return new MongoEntry(collection(), lock.toAttempt(), null, false);
+	}
+
+	@Override
+	public CompletionStage<?> raiseToken(String name, long token) {
+		TokenLimit.requireRoomAbove(token);
+		return LockRequests.send("The token of '" + name + "' could not be raised", () -> {
+			collection().raise(name, token);
+			return CompletableFuture.completedFuture(token);
+		});
+	}
+
+	@Override
+	public List<Assumption> assumptions(LockMode mode) {
+		boolean replicaSet = false;
+		String evidence;
+		try {
+			Deployment deployment = LockRequests.send("The members could not be read", () -> collection().deployment());
+			replicaSet = deployment.isReplicaSet();
+			evidence = deployment.describe();
+		}
+		catch (LockUnavailableException | InvalidLockDefinitionException ex) {
+			evidence = String.valueOf(ex.getMessage());
+		}
+		List<Assumption> all = new ArrayList<>(List.of(Assumption.ofApplication(mode)));
+		all.add(Assumption.unchecked("A majority of the members keeps its data")
+			.withEvidence(null, evidence)
+			.withEarlyEnd(mode, "Run three members with data, and stop all instances before you restore a backup"));
+		all.add(Assumption.unchecked("The clocks of all members and routers agree, and none steps forward")
+			.withEarlyEnd(mode, "chronyc tracking"));
+		if (mode == LockMode.CORRECTNESS) {
+			all.add(Assumption
+				.unchecked("MongoDB is a replica set, or no clock steps back by more than lock.mongodb.retention")
+				.withEvidence(replicaSet ? Boolean.TRUE : null, evidence)
+				.withRisk("tokens repeat, and a stalled holder overwrites newer data",
+						"Run a replica set; one member is enough"));
+		}
+		return List.copyOf(all);
+	}
+
+}
