@@ -527,6 +527,23 @@
 							</includes>
 						</configuration>
 					</execution>
+					<execution>
+						<!-- For the authors of backends: see docs/custom-backend.md and BackendContractJarTests -->
+						<id>backend-contract</id>
+						<goals>
+							<goal>test-jar</goal>
+						</goals>
+						<configuration>
+							<classifier>backend-contract</classifier>
+							<includes>
+								<include>org/lockspring/LockBackendContract.class</include>
+								<include>org/lockspring/LockBackendSteps.class</include>
+								<include>org/lockspring/SharedCounter.class</include>
+								<include>org/lockspring/testing/Entries.class</include>
+								<include>org/lockspring/testing/LongTtl.class</include>
+							</includes>
+						</configuration>
+					</execution>
 				</executions>
 			</plugin>
 		</plugins>
