@@ -162,7 +162,7 @@ public class NamedLocks implements AopInfrastructureBean {
 		if (!backend.supportsNamedLocks()) {
 			throw new InvalidLockDefinitionException("lock.efficiency.backend",
 					"the backend '" + backend.name() + "' cannot keep a lock for a name (NamedLocks)",
-					"Set it to 'redis' or 'jdbc', or in tests to 'memory'");
+					"Set it to 'redis', 'jdbc' or 'mongodb', or in tests to 'memory'");
 		}
 		return backend;
 	}

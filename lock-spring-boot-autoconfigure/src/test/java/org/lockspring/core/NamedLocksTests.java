@@ -142,7 +142,7 @@ class NamedLocksTests {
 				: call.getMethod().getName().equals("supports") ? true : call.callRealMethod());
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
 			.isThrownBy(() -> named(other).acquire("k", "alice", TTL))
-			.withMessageContainingAll("'other'", "'redis' or 'jdbc'");
+			.withMessageContainingAll("'other'", "'redis', 'jdbc' or 'mongodb'");
 	}
 
 }
