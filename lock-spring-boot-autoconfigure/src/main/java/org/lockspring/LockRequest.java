@@ -28,11 +28,12 @@ import org.springframework.util.StringUtils;
  * example <code>order:{id}</code>; empty if it has none
  * @param busyMessage the text or message code that tells the end user that the lock is
  * busy; empty if there is none
+ * @param shared whether other shared callers may hold the lock at the same time
  * @since 0.1.0
  */
 public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nullable Duration waitTime,
 		Duration minHold, boolean autoRenew, @Nullable Duration maxHold, int permits, String caller, String transaction,
-		String name, String busyMessage) {
+		String name, String busyMessage, boolean shared) {
 
 	/**
 	 * The largest {@link #maxHold()}, 100 years: no process runs for so long.
@@ -68,6 +69,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 * consists of
 	 * @param name the name of the lock in metrics
 	 * @param busyMessage the text or message code for the end user
+	 * @param shared whether other shared callers may hold the lock at the same time
 	 * @throws LockKeyException if the key is blank
 	 * @throws IllegalArgumentException if a value is out of its range, or if several
 	 * callers could hold a lock in {@link LockMode#CORRECTNESS}
@@ -91,6 +93,36 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 					"permits %d requires EFFICIENCY: a fencing token cannot protect several valid holders from each other"
 						.formatted(permits));
 		}
+		if (shared && mode == LockMode.CORRECTNESS) {
+			throw new IllegalArgumentException(
+					"shared requires EFFICIENCY: a fencing token cannot protect several valid holders from each other");
+		}
+		if (shared && permits > 1) {
+			throw new IllegalArgumentException("shared excludes permits: a shared lock has no limit of holders");
+		}
+	}
+
+	/**
+	 * Create a request that is not shared.
+	 * @param key the key of the lock
+	 * @param mode the damage that a duplicate run does
+	 * @param ttl how long a crashed holder blocks others
+	 * @param waitTime how long to wait for a busy lock
+	 * @param minHold the minimum time for which the lock is held
+	 * @param autoRenew whether the lease is renewed while the critical section runs
+	 * @param maxHold how long the lease is renewed
+	 * @param permits how many callers may hold the lock at once
+	 * @param caller the name of the caller for messages and traces
+	 * @param transaction the name of the one transaction that the critical section
+	 * consists of
+	 * @param name the name of the lock in metrics
+	 * @param busyMessage the text or message code for the end user
+	 */
+	public LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nullable Duration waitTime, Duration minHold,
+			boolean autoRenew, @Nullable Duration maxHold, int permits, String caller, String transaction, String name,
+			String busyMessage) {
+		this(key, mode, ttl, waitTime, minHold, autoRenew, maxHold, permits, caller, transaction, name, busyMessage,
+				false);
 	}
 
 	/**
@@ -172,7 +204,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withKey(String key) {
 		return new LockRequest(key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -182,7 +214,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withMode(LockMode mode) {
 		return new LockRequest(this.key, mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -192,7 +224,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withTtl(@Nullable Duration ttl) {
 		return new LockRequest(this.key, this.mode, ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -202,7 +234,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withWaitTime(@Nullable Duration waitTime) {
 		return new LockRequest(this.key, this.mode, this.ttl, waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -212,7 +244,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withMinHold(Duration minHold) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -222,7 +254,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withAutoRenew(boolean autoRenew) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -234,7 +266,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withMaxHold(@Nullable Duration maxHold) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, maxHold,
-				this.permits, this.caller, this.transaction, this.name, this.busyMessage);
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -250,7 +282,24 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withPermits(int permits) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				permits, this.caller, this.transaction, this.name, this.busyMessage);
+				permits, this.caller, this.transaction, this.name, this.busyMessage, this.shared);
+	}
+
+	/**
+	 * Return this request for a shared (read) lock, or for an ordinary one. Any number of
+	 * shared callers hold a key at once. An ordinary lock on that key is the write lock:
+	 * it excludes them, and while it waits, new shared callers wait behind it.
+	 * <p>
+	 * A shared request re-enters an ordinary lock. The opposite would wait for itself,
+	 * and fails with an {@link InvalidLockDefinitionException}.
+	 * @param shared whether the lock is shared
+	 * @return a request
+	 * @throws IllegalArgumentException if a shared request is in
+	 * {@link LockMode#CORRECTNESS}, or has several permits
+	 */
+	public LockRequest withShared(boolean shared) {
+		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
+				this.permits, this.caller, this.transaction, this.name, this.busyMessage, shared);
 	}
 
 	/**
@@ -260,7 +309,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withCaller(String caller) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, caller, this.transaction, this.name, this.busyMessage);
+				this.permits, caller, this.transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -281,7 +330,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withTransaction(String transaction) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, transaction, this.name, this.busyMessage);
+				this.permits, this.caller, transaction, this.name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -294,7 +343,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withName(String name) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, name, this.busyMessage);
+				this.permits, this.caller, this.transaction, name, this.busyMessage, this.shared);
 	}
 
 	/**
@@ -307,7 +356,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	 */
 	public LockRequest withBusyMessage(String busyMessage) {
 		return new LockRequest(this.key, this.mode, this.ttl, this.waitTime, this.minHold, this.autoRenew, this.maxHold,
-				this.permits, this.caller, this.transaction, this.name, busyMessage);
+				this.permits, this.caller, this.transaction, this.name, busyMessage, this.shared);
 	}
 
 	/**

@@ -14,7 +14,22 @@ import org.lockspring.LockMode;
  * @param mode the mode
  * @param ttl how long the entry lives if nobody renews or releases it
  * @param description a description of the lock for messages: its key and the caller
+ * @param shared whether the new holder is a reader; only for backends that
+ * {@linkplain LockBackend#supportsSharedLocks() support that}
  * @since 0.1.0
  */
-public record LockAttempt(String name, String owner, LockMode mode, Duration ttl, String description) {
+public record LockAttempt(String name, String owner, LockMode mode, Duration ttl, String description, boolean shared) {
+
+	/**
+	 * Create an attempt for an ordinary lock.
+	 * @param name the full name of the lock
+	 * @param owner the identity of the new holder
+	 * @param mode the mode
+	 * @param ttl how long the entry lives if nobody renews or releases it
+	 * @param description a description of the lock for messages
+	 */
+	public LockAttempt(String name, String owner, LockMode mode, Duration ttl, String description) {
+		this(name, owner, mode, ttl, description, false);
+	}
+
 }

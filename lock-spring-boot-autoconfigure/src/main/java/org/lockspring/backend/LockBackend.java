@@ -26,6 +26,22 @@ import org.lockspring.LockUnavailableException;
 public interface LockBackend {
 
 	/**
+	 * The owner of a lock's entry while readers {@linkplain #supportsSharedLocks() share}
+	 * it. A store may append digits, to tell one group from the next.
+	 */
+	String READERS = "readers";
+
+	/**
+	 * Return whether an entry belongs to a group of readers.
+	 * @param owner the owner of the entry
+	 * @return whether it is {@link #READERS}, with or without digits
+	 */
+	static boolean isReaders(@Nullable String owner) {
+		return owner != null && owner.startsWith(READERS)
+				&& owner.chars().skip(READERS.length()).allMatch(Character::isDigit);
+	}
+
+	/**
 	 * Return the name of the store in properties and messages.
 	 * @return a lower-case word
 	 */
@@ -166,6 +182,34 @@ public interface LockBackend {
 	 */
 	default LockEntry resume(StoredLock lock) {
 		throw new UnsupportedOperationException("The backend '" + name() + "' has no named locks");
+	}
+
+	/**
+	 * Return whether the store accepts {@linkplain LockAttempt#shared() shared} attempts.
+	 * <ul>
+	 * <li>Readers as a group hold the lock's ordinary entry, whose owner is
+	 * {@link #READERS}. It ends when the last of them has left or expired. Readers whose
+	 * group entry was deleted have lost the lock.</li>
+	 * <li>Each reader has its own {@link LockEntry} and expiry. A renewal never shortens
+	 * it, because several callers of a process may use one entry.</li>
+	 * <li>A new reader finds the lock busy while a writer holds it or has
+	 * {@linkplain #reserve reserved} it. The answer never names {@link #READERS}.</li>
+	 * </ul>
+	 * @return {@code false} by default
+	 */
+	default boolean supportsSharedLocks() {
+		return false;
+	}
+
+	/**
+	 * Keep new readers out for a writer that waits. The reservation does not affect
+	 * writers, or readers that hold the lock. Each owner has its own.
+	 * @param attempt the lock, the writer, and how long the reservation lasts from now
+	 * @return an entry whose release ends the reservation; it is never renewed
+	 * @throws UnsupportedOperationException if the store has no shared locks
+	 */
+	default CompletionStage<LockEntry> reserve(LockAttempt attempt) {
+		throw new UnsupportedOperationException("The backend '" + name() + "' has no shared locks");
 	}
 
 	/**

@@ -74,6 +74,16 @@ public final class StoredNames {
 	}
 
 	/**
+	 * Return the beginning of names for what a store keeps beside a lock's entry.
+	 * @param name the name of the lock
+	 * @param kind a word of up to 10 letters
+	 * @return at most 180 bytes, with which no other name begins
+	 */
+	public static String beside(String name, String kind) {
+		return name.substring(0, name.indexOf(':') + 1) + kind + ":{" + sha256(name) + "}:";
+	}
+
+	/**
 	 * Return the namespace of a name.
 	 * @param name a name of any namespace
 	 * @return the namespace; its hash if it was too long for the name

@@ -131,6 +131,11 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	}
 
 	@Override
+	public LockEntry entry() {
+		return this.entry;
+	}
+
+	@Override
 	public String thread() {
 		return this.thread;
 	}

@@ -22,15 +22,35 @@ import org.lockspring.LockRequest;
  * @param renewals how often the lease was renewed
  * @param heldBy who holds the lock for which the caller waits, as the store has last
  * answered; {@code null} if the caller holds it itself, or if the holder is not known
+ * @param shared whether the caller is a reader
  * @since 0.1.0
  */
 public record LocalLock(String key, LockMode mode, String caller, String thread, @Nullable String owner,
-		@Nullable Long token, Duration elapsed, Duration remaining, int renewals, @Nullable LockHolder heldBy) {
+		@Nullable Long token, Duration elapsed, Duration remaining, int renewals, @Nullable LockHolder heldBy,
+		boolean shared) {
+
+	/**
+	 * Describe a lock that is not shared.
+	 * @param key the key
+	 * @param mode the mode
+	 * @param caller the annotated method
+	 * @param thread the name of the thread that asked for the lock
+	 * @param owner the owner of the entry in the store
+	 * @param token the fencing token
+	 * @param elapsed for how long the caller has held the lock, or has waited for it
+	 * @param remaining how long the caller still holds the lock or waits for it
+	 * @param renewals how often the lease was renewed
+	 * @param heldBy who holds the lock for which the caller waits
+	 */
+	public LocalLock(String key, LockMode mode, String caller, String thread, @Nullable String owner,
+			@Nullable Long token, Duration elapsed, Duration remaining, int renewals, @Nullable LockHolder heldBy) {
+		this(key, mode, caller, thread, owner, token, elapsed, remaining, renewals, heldBy, false);
+	}
 
 	LocalLock(LockRequest request, String thread, @Nullable String owner, @Nullable Long token, Duration elapsed,
 			Duration remaining, int renewals, @Nullable LockHolder heldBy) {
 		this(request.key(), request.mode(), request.caller(), thread, owner, token, elapsed, remaining, renewals,
-				heldBy);
+				heldBy, request.shared());
 	}
 
 	/**
@@ -40,7 +60,7 @@ public record LocalLock(String key, LockMode mode, String caller, String thread,
 	 */
 	public LocalLock withKey(String text) {
 		return new LocalLock(text, this.mode, this.caller, this.thread, this.owner, this.token, this.elapsed,
-				this.remaining, this.renewals, this.heldBy);
+				this.remaining, this.renewals, this.heldBy, this.shared);
 	}
 
 }

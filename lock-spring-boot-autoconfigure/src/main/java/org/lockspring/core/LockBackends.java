@@ -1,8 +1,12 @@
 package org.lockspring.core;
 
+import java.util.Collection;
+import java.util.Comparator;
+
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.TransactionLocks;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -78,6 +82,20 @@ public record LockBackends(@Nullable LockBackend efficiency, @Nullable LockBacke
 							+ "spring-boot-starter-data-redis");
 		}
 		return backend;
+	}
+
+	/**
+	 * Check that the shared locks among some requests work with these stores.
+	 * @param requests requests that will be made later; those of one
+	 * {@linkplain LockRequest#name() name} count as requests for one key
+	 * @throws InvalidLockDefinitionException if the store has no shared locks, or a
+	 * writer of such a lock uses another store
+	 */
+	public void validateShared(Collection<LockRequest> requests) {
+		SharedKeys keys = new SharedKeys(this);
+		requests.stream()
+			.sorted(Comparator.comparing(LockRequest::mode))
+			.forEach((request) -> keys.check(request, request.name()));
 	}
 
 	private static String property(LockMode mode) {

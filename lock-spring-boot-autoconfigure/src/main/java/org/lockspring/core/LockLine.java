@@ -20,6 +20,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Acquisition.Busy;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
@@ -35,6 +36,9 @@ import org.lockspring.core.LockLine.Effect.Renew;
  * event and the time, and returns the effects that {@link LockLines} carries out. The
  * diagram in {@code docs/architecture.md} shows the {@linkplain State states}. All times
  * are nanoseconds of one monotonic clock that starts near zero.
+ * <p>
+ * Readers wait in the same queue. Once they are admitted to a {@link Share}, each of them
+ * holds, renews and leaves its lease in a line of its own, by the same rules.
  */
 class LockLine {
 
@@ -137,6 +141,11 @@ class LockLine {
 
 	private final List<Removal> removals = new ArrayList<>(1);
 
+	/** The shared entries that readers may still join. */
+	private final List<Share> shares = new ArrayList<>(0);
+
+	private @Nullable Reservation reservation;
+
 	private volatile long next = NEVER;
 
 	private volatile boolean used;
@@ -207,6 +216,16 @@ class LockLine {
 		else if (event instanceof Event.Signal) {
 			signal();
 		}
+		else if (event instanceof Event.Join join) {
+			this.queue.add(join.reader());
+			hold(join.share().attempt(), join.entry(), join.share().sentAt(), join.share().end());
+		}
+		else if (event instanceof Event.Unshare unshare && unshare.share().remove(unshare.reader())) {
+			release(unshare.share().attempt(), unshare.share().entry());
+		}
+		else if (event instanceof Event.Reserved reserved && this.reservation != null) {
+			this.reservation.answered(reserved.attempt(), reserved.entry());
+		}
 		advance(event instanceof Event.Tick);
 		reportLongWait();
 	}
@@ -221,6 +240,8 @@ class LockLine {
 		this.queue.forEach((caller) -> this.effects.add(new Effect.Refuse(caller, failure, null)));
 		this.queue.clear();
 		this.earliestDeadline = NEVER;
+		this.shares.clear();
+		this.reservation = null;
 		Hold held = this.hold;
 		this.hold = null;
 		if (held != null) {
@@ -274,7 +295,8 @@ class LockLine {
 
 	/** Return whether nothing would be forgotten together with this line. */
 	boolean isIdle() {
-		return this.state == State.FREE && this.queue.isEmpty() && this.removals.isEmpty();
+		return this.state == State.FREE && this.queue.isEmpty() && this.removals.isEmpty() && this.shares.isEmpty()
+				&& this.reservation == null;
 	}
 
 	/**
@@ -321,7 +343,7 @@ class LockLine {
 		this.signalled = false;
 		this.releasing = hasSentRelease();
 		this.asked = new Acquire(caller, new LockAttempt(this.name, this.rules.owners().get(), request.mode(),
-				caller.ttl(), request.description()), replaced);
+				caller.ttl(), request.description(), request.shared()), replaced);
 		this.effects.add(this.asked);
 	}
 
@@ -355,6 +377,10 @@ class LockLine {
 					null, true));
 		}
 		else if (first != null && (first.equals(request.caller()) || suits(first, attempt, entry, end))) {
+			if (attempt.shared()) {
+				share(new Share(attempt, entry, sentAt, end, this.now, this.rules.limits()));
+				return;
+			}
 			if (request.replaced() == null) {
 				this.fairness.acquired(this.now);
 			}
@@ -430,6 +456,73 @@ class LockLine {
 		this.repeated = false;
 		this.asked = null;
 		this.state = State.FREE;
+	}
+
+	// Sharing
+
+	private void share(Share share) {
+		admit(this.queue.remove(), share);
+		this.shares.add(share);
+		this.failure = null;
+		this.busy = null;
+		this.pause = MIN_PAUSE;
+		free();
+	}
+
+	private void admit(Caller reader, Share share) {
+		share.add(reader);
+		this.effects.add(new Effect.Admit(reader, share));
+	}
+
+	/** Let the readers ahead of the first writer join the entries of this process. */
+	private void admitReaders() {
+		this.shares.removeIf((share) -> !share.isOpen(this.now));
+		for (Iterator<Caller> callers = this.queue.iterator(); callers.hasNext() && !this.shares.isEmpty();) {
+			Caller caller = callers.next();
+			if (!caller.request().shared()) {
+				break;
+			}
+			for (Share share : this.shares) {
+				if (share.isOpen(this.now) && suits(caller, share.attempt(), share.entry(), share.end())) {
+					callers.remove();
+					admit(caller, share);
+					break;
+				}
+			}
+		}
+	}
+
+	/** Return whether the latest answer has refused a writer because of readers. */
+	private boolean isHeldByReaders() {
+		return this.answered && this.failure == null && this.busy != null && LockBackend.isReaders(this.busy.owner());
+	}
+
+	/** Hold back new readers for as long as the first caller is a writer that waits. */
+	private void mediate() {
+		Caller first = this.queue.peek();
+		if (this.reservation != null && this.reservation.isOver(first)) {
+			Effect.Release end = this.reservation.end();
+			this.reservation = null;
+			if (end != null) {
+				release(end.attempt(), end.entry());
+			}
+		}
+		if (first == null || !isHeldByReaders()) {
+			return;
+		}
+		if (first.request().shared()) {
+			// That answer says nothing about a reader
+			this.answered = false;
+			this.state = (this.state == State.WAITING) ? State.FREE : this.state;
+			return;
+		}
+		if (this.reservation == null) {
+			this.reservation = new Reservation(first, this.name, this.rules.owners().get());
+		}
+		Effect.Reserve request = this.reservation.request(this.busyAt, this.now);
+		if (request != null) {
+			this.effects.add(request);
+		}
 	}
 
 	// Holding
@@ -551,14 +644,15 @@ class LockLine {
 	private boolean suits(Caller caller, LockAttempt attempt, LockEntry entry, long end) {
 		long ttl = caller.ttl().toNanos();
 		long left = end - this.now;
-		return entry.isTransferable() && caller.request().mode() == attempt.mode() && left <= ttl
-				&& left > ttl - ttl / 3;
+		return entry.isTransferable() && caller.request().mode() == attempt.mode()
+				&& caller.request().shared() == attempt.shared() && left <= ttl && left > ttl - ttl / 3;
 	}
 
 	private void lose(Hold held, Ownership found) {
 		this.hold = null;
 		this.effects.add(new Effect.Lose(held.caller(), found));
-		if (found == Ownership.HELD) {
+		// Other readers may be using the same entry, and the last one releases it
+		if (found == Ownership.HELD || held.attempt().shared()) {
 			release(held.attempt(), held.entry());
 		}
 		free();
@@ -694,6 +788,10 @@ class LockLine {
 		if (this.state == State.ASKING && this.asked == null) {
 			this.state = State.FREE;
 		}
+		if (released.attempt().shared() && isHeldByReaders()) {
+			// Not every store signals a release
+			this.retryAt = this.now;
+		}
 	}
 
 	// Time
@@ -706,9 +804,13 @@ class LockLine {
 		else if (held != null && tick) {
 			renewIfDue(held);
 		}
+		if (!this.shares.isEmpty()) {
+			admitReaders();
+		}
 		if (this.answered && this.now >= this.earliestDeadline) {
 			refuseOverdue();
 		}
+		mediate();
 		if (this.queue.isEmpty()) {
 			this.earliestDeadline = NEVER;
 			if (this.state == State.WAITING || this.state == State.FREE) {
@@ -742,13 +844,15 @@ class LockLine {
 	 */
 	private void refuseOverdue() {
 		this.earliestDeadline = NEVER;
+		boolean openToReaders = isHeldByReaders();
 		for (Iterator<Caller> callers = this.queue.iterator(); callers.hasNext();) {
 			Caller caller = callers.next();
-			if (this.now >= caller.deadline()) {
+			if (this.now >= caller.deadline() && !(openToReaders && caller.request().shared())) {
 				callers.remove();
 				this.effects.add(new Effect.Refuse(caller, this.failure, knownHolder(this.now)));
 			}
 			else {
+				openToReaders &= caller.request().shared();
 				this.earliestDeadline = Math.min(this.earliestDeadline, caller.deadline());
 			}
 		}
@@ -912,6 +1016,18 @@ class LockLine {
 		record Released(LockAttempt attempt, @Nullable Boolean gone) implements Event {
 		}
 
+		/** A reader that was admitted begins to hold its lease, in a new line. */
+		record Join(Caller reader, Share share, LockEntry entry) implements Event {
+		}
+
+		/** A reader does not need its share any longer. */
+		record Unshare(Caller reader, Share share) implements Event {
+		}
+
+		/** A reservation has ended; there is no entry if the store did not answer. */
+		record Reserved(LockAttempt attempt, @Nullable LockEntry entry) implements Event {
+		}
+
 		/** The lock may have been released by another process. */
 		record Signal() implements Event {
 		}
@@ -939,6 +1055,14 @@ class LockLine {
 
 		/** Delete an entry, or the entry that an attempt may have created. */
 		record Release(LockAttempt attempt, @Nullable LockEntry entry) implements Effect {
+		}
+
+		/** Ask the store to keep new readers out. */
+		record Reserve(Caller caller, LockAttempt attempt) implements Effect {
+		}
+
+		/** Let a reader {@linkplain Event.Join join} a line of its own. */
+		record Admit(Caller reader, Share share) implements Effect {
 		}
 
 		/** Tell a caller that it holds the lock. */

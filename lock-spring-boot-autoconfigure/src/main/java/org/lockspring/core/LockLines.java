@@ -54,7 +54,8 @@ final class LockLines implements AutoCloseable {
 
 	private static final CompletableFuture<Ownership> STILL_HELD = CompletableFuture.completedFuture(Ownership.HELD);
 
-	private final ConcurrentMap<String, LockLine> lines = new ConcurrentHashMap<>();
+	/** By the name of a lock, and for each reader that holds one by its entry. */
+	private final ConcurrentMap<Object, LockLine> lines = new ConcurrentHashMap<>();
 
 	private final LockBackends backends;
 
@@ -120,7 +121,7 @@ final class LockLines implements AutoCloseable {
 		CompletionStage<Ownership> answer = STILL_HELD;
 		boolean late = false;
 		boolean handedOver = false;
-		for (Effect effect : change(holder.name(), new Event.Leave(holder, used))) {
+		for (Effect effect : change(line(holder), new Event.Leave(holder, used))) {
 			if (effect instanceof Effect.Release release && entry.equals(release.entry())) {
 				answer = release(release);
 			}
@@ -146,41 +147,63 @@ final class LockLines implements AutoCloseable {
 	 * @param ttl another ttl, whose result goes to {@link Holding#extended}
 	 */
 	void extend(Holding holder, @Nullable Duration ttl, @Nullable Duration minHold) {
-		on(holder.name(), new Event.Extend(holder, ttl, minHold));
+		on(line(holder), new Event.Extend(holder, ttl, minHold));
 	}
 
 	/** Return how long a lease is still valid, in nanoseconds. */
 	long remaining(Holding holder) {
-		LockLine line = this.lines.get(holder.name());
+		LockLine line = this.lines.get(line(holder));
 		if (line == null) {
 			return 0;
 		}
 		long remaining = line.remaining(holder, this.scheduler.now());
 		if (remaining == 0 && holder.equals(line.holder())) {
-			onAnswer(holder.name(), new Event.Tick());
+			onAnswer(line(holder), new Event.Tick());
 			return line.remaining(holder, this.scheduler.now());
 		}
 		return remaining;
 	}
 
+	/** Give up one reader's part of an entry. Repeating that has no effect. */
+	CompletionStage<Ownership> unshare(Share share, LockLine.Caller reader) {
+		CompletionStage<Ownership> answer = STILL_HELD;
+		for (Effect effect : change(share.attempt().name(), new Event.Unshare(reader, share))) {
+			if (effect instanceof Effect.Release release && share.entry().equals(release.entry())) {
+				answer = release(release);
+			}
+			else {
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return answer;
+	}
+
 	// What the lines decide
 
-	private void on(String name, Event event) {
-		for (Effect effect : change(name, event)) {
+	private static Object line(Holding holder) {
+		return line(holder.name(), holder.entry());
+	}
+
+	private static Object line(String name, @Nullable LockEntry entry) {
+		return (entry instanceof ReaderEntry) ? entry : name;
+	}
+
+	private void on(Object line, Event event) {
+		for (Effect effect : change(line, event)) {
 			carryOut(effect, Runnable::run);
 		}
 	}
 
 	/** Handle an event on a thread that must not be blocked. */
-	private void onAnswer(String name, Event event) {
-		for (Effect effect : change(name, event)) {
+	private void onAnswer(Object line, Event event) {
+		for (Effect effect : change(line, event)) {
 			carryOut(effect, this.scheduler);
 		}
 	}
 
-	private List<Effect> change(String name, Event event) {
+	private List<Effect> change(Object key, Event event) {
 		Change change = new Change(event);
-		LockLine line = this.lines.compute(name, change);
+		LockLine line = this.lines.compute(key, change);
 		if (line != null) {
 			this.timer.wakeBy(line.next());
 		}
@@ -196,6 +219,14 @@ final class LockLines implements AutoCloseable {
 			// The former holder sends the request that replaces its entry
 			Executor sender = (acquire.replaced() != null) ? executor : ((Waiting) acquire.caller()).requests();
 			sender.execute(() -> acquire(acquire));
+		}
+		else if (effect instanceof Effect.Reserve reserve) {
+			((Waiting) reserve.caller()).requests().execute(() -> reserve(reserve.attempt()));
+		}
+		else if (effect instanceof Effect.Admit admit) {
+			ReaderEntry entry = new ReaderEntry(this, admit.share(), admit.reader());
+			change(entry, new Event.Join(admit.reader(), admit.share(), entry))
+				.forEach((each) -> carryOut(each, executor));
 		}
 		else if (effect instanceof Effect.Grant grant) {
 			((Waiting) grant.caller()).grant();
@@ -270,6 +301,15 @@ final class LockLines implements AutoCloseable {
 				new Event.Answered(attempt, answer, (ex != null) ? cause(ex) : null, sentAt)));
 	}
 
+	private void reserve(LockAttempt attempt) {
+		var unused = call(() -> backend(attempt).reserve(attempt)).whenComplete((entry, ex) -> {
+			if (ex != null) {
+				debug("Lock " + attempt.description() + " could not be reserved", ex);
+			}
+			onAnswer(attempt.name(), new Event.Reserved(attempt, entry));
+		});
+	}
+
 	/**
 	 * Renew entries of one backend, unless their holders have left in the meantime.
 	 * @return the answers to the requests that were sent
@@ -284,8 +324,11 @@ final class LockLines implements AutoCloseable {
 		long sentAt = this.scheduler.now();
 		List<CompletionStage<Ownership>> answers = new ArrayList<>(wanted.size());
 		try {
-			List<CompletionStage<Ownership>> sent = backend(wanted.get(0).attempt()).renewAll(
-					wanted.stream().map((request) -> new LockEntry.Renewal(request.entry(), request.ttl())).toList());
+			List<CompletionStage<Ownership>> sent = wanted.get(0).attempt().shared()
+					? wanted.stream().map((request) -> request.entry().renew(request.ttl())).toList()
+					: backend(wanted.get(0).attempt()).renewAll(wanted.stream()
+						.map((request) -> new LockEntry.Renewal(request.entry(), request.ttl()))
+						.toList());
 			for (Effect.Renew request : wanted) {
 				answers.add(sent.get(answers.size()).whenComplete((found, ex) -> renewed(request, sentAt, found, ex)));
 			}
@@ -307,7 +350,7 @@ final class LockLines implements AutoCloseable {
 		if (!request.extension()) {
 			holder.report((found == Ownership.HELD) ? LeaseEvent.RENEWED : LeaseEvent.NOT_RENEWED);
 		}
-		onAnswer(request.attempt().name(), new Event.Renewed(request, sentAt, found));
+		onAnswer(line(holder), new Event.Renewed(request, sentAt, found));
 		if (request.extension()) {
 			holder.extended(found, (failure != null) ? cause(failure) : null);
 		}
@@ -317,18 +360,20 @@ final class LockLines implements AutoCloseable {
 		LockAttempt attempt = request.attempt();
 		LockEntry entry = request.entry();
 		if (entry != null) {
-			return call(entry::release).whenComplete((found, ex) -> released(attempt, true, ex));
+			return call(entry::release).whenComplete((found, ex) -> released(request, true, ex));
 		}
-		return call(() -> backend(attempt).withdraw(attempt)).whenComplete((gone, ex) -> released(attempt, gone, ex))
+		return call(() -> backend(attempt).withdraw(attempt)).whenComplete((gone, ex) -> released(request, gone, ex))
 			.thenApply((gone) -> Ownership.HELD);
 	}
 
-	private void released(LockAttempt attempt, @Nullable Boolean gone, @Nullable Throwable failure) {
+	private void released(Effect.Release request, @Nullable Boolean gone, @Nullable Throwable failure) {
+		LockAttempt attempt = request.attempt();
 		boolean retry = failure != null && this.lines.size() <= MAX_PENDING_RELEASES;
 		if (failure != null) {
 			debug("Lock " + attempt.description() + " could not be released" + (retry ? " yet" : ""), failure);
 		}
-		onAnswer(attempt.name(), new Event.Released(attempt, (failure == null) ? gone : retry ? null : Boolean.TRUE));
+		onAnswer(line(attempt.name(), request.entry()),
+				new Event.Released(attempt, (failure == null) ? gone : retry ? null : Boolean.TRUE));
 	}
 
 	/** Log a failure on a thread that must not be blocked. */
@@ -394,13 +439,18 @@ final class LockLines implements AutoCloseable {
 			.anyMatch((line) -> line.next() <= now && line.renewFrom() <= now);
 		Map<LockBackend, List<Effect.Renew>> due = new LinkedHashMap<>();
 		long next = Long.MAX_VALUE;
-		for (Map.Entry<String, LockLine> entry : this.lines.entrySet()) {
+		for (Map.Entry<Object, LockLine> entry : this.lines.entrySet()) {
 			LockLine line = entry.getValue();
 			if (line.next() <= now || (renewing && line.renewFrom() <= now)) {
 				for (Effect effect : change(entry.getKey(), new Event.Tick())) {
 					if (effect instanceof Effect.Renew renew) {
 						holding(renew.caller()).report(LeaseEvent.RENEWING);
-						due.computeIfAbsent(backend(renew.attempt()), (backend) -> new ArrayList<>()).add(renew);
+						if (renew.attempt().shared()) {
+							renewLater(List.of(renew));
+						}
+						else {
+							due.computeIfAbsent(backend(renew.attempt()), (backend) -> new ArrayList<>()).add(renew);
+						}
 					}
 					else {
 						carryOut(effect, this.scheduler);
@@ -463,13 +513,13 @@ final class LockLines implements AutoCloseable {
 			LockLine.Hold hold = line.hold();
 			if (hold != null) {
 				FencingToken token = hold.entry().fencingToken();
-				locks.add(new LocalLock(shown(hold.caller(), name), holding(hold.caller()).thread(),
+				locks.add(new LocalLock(shown(holding(hold.caller())), holding(hold.caller()).thread(),
 						hold.attempt().owner(), (token != null) ? token.value() : null, millis(now - hold.since()),
 						millis(hold.remaining(now)), line.confirmed(), null));
 			}
 			line.waiting()
 				.forEach((caller) -> locks
-					.add(new LocalLock(shown(caller, name), ((Waiting) caller).thread(), null, null,
+					.add(new LocalLock(shown((Waiting) caller), ((Waiting) caller).thread(), null, null,
 							millis(now - caller.since()), millis(caller.deadline() - now), 0, line.knownHolder(now))));
 			return line;
 		}));
@@ -479,9 +529,9 @@ final class LockLines implements AutoCloseable {
 	/**
 	 * Return a request with the key of its permit, under which the store shows it too.
 	 */
-	private LockRequest shown(LockLine.Holder caller, String name) {
+	private LockRequest shown(Client caller) {
 		LockRequest request = caller.request();
-		return (request.permits() > 1) ? request.withKey(this.names.key(name)) : request;
+		return (request.permits() > 1) ? request.withKey(this.names.key(caller.name())) : request;
 	}
 
 	private static Duration millis(long nanos) {
@@ -495,18 +545,20 @@ final class LockLines implements AutoCloseable {
 	 * @return whether a caller of this process held that entry
 	 */
 	boolean revoke(String key, String owner, RuntimeException cause) {
-		LockLine line = this.lines.get(this.names.of(key));
-		LockLine.Hold hold = (line != null) ? line.hold() : null;
-		if (hold == null || !StoredOwner.matches(owner, hold.attempt().owner())) {
-			return false;
-		}
-		holding(hold.caller()).lose(cause);
-		return true;
+		String name = this.names.of(key);
+		List<LockLine.Hold> holds = this.lines.values()
+			.stream()
+			.map(LockLine::hold)
+			.filter(Objects::nonNull)
+			.filter((hold) -> hold.attempt().name().equals(name) && StoredOwner.matches(owner, hold.attempt().owner()))
+			.toList();
+		holds.forEach((hold) -> holding(hold.caller()).lose(cause));
+		return !holds.isEmpty();
 	}
 
 	/** Stop renewing a lock, and leave its entry in the store. */
 	void forsake(Holding holder) {
-		on(holder.name(), new Event.Forsake(holder));
+		on(line(holder), new Event.Forsake(holder));
 	}
 
 	boolean isClosed() {
@@ -542,7 +594,7 @@ final class LockLines implements AutoCloseable {
 	}
 
 	/** Lets a line handle one event. */
-	private final class Change implements BiFunction<String, @Nullable LockLine, @Nullable LockLine> {
+	private final class Change implements BiFunction<Object, @Nullable LockLine, @Nullable LockLine> {
 
 		private final Event event;
 
@@ -553,11 +605,13 @@ final class LockLines implements AutoCloseable {
 		}
 
 		@Override
-		public @Nullable LockLine apply(String name, @Nullable LockLine present) {
-			if (present == null && !(this.event instanceof Event.Enter || this.event instanceof Event.Leave)) {
+		public @Nullable LockLine apply(Object key, @Nullable LockLine present) {
+			if (present == null && !(this.event instanceof Event.Enter || this.event instanceof Event.Leave
+					|| this.event instanceof Event.Join || this.event instanceof Event.Unshare)) {
 				return null;
 			}
-			LockLine line = (present != null) ? present : LockLines.this.factory.apply(name);
+			LockLine line = (present != null) ? present : LockLines.this.factory
+				.apply((key instanceof ReaderEntry reader) ? reader.share().attempt().name() : (String) key);
 			this.effects = line.on(this.event, LockLines.this.scheduler.now());
 			return line.isIdle() ? null : line;
 		}
@@ -595,6 +649,8 @@ final class LockLines implements AutoCloseable {
 
 	/** The holder of a lock. */
 	interface Holding extends Client {
+
+		LockEntry entry();
 
 		boolean isClosed();
 

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
+import org.lockspring.backend.LockBackend;
 
 /**
  * Creates the owners of entries. An owner is unique, and also tells whoever reads the
@@ -66,6 +67,9 @@ final class Owners implements Supplier<String> {
 		if (name != null) {
 			return new LockHolder(LockHolder.UNKNOWN, null, left, name,
 					(left != null) ? Instant.now().plus(left) : null);
+		}
+		if (LockBackend.isReaders(owner)) {
+			return new LockHolder(LockBackend.READERS, null, left);
 		}
 		Matcher matcher = OWNER.matcher(owner);
 		return matcher.matches() ? new LockHolder(matcher.group(1), Instant.parse(matcher.group(2)), left)

@@ -38,7 +38,7 @@ record SectionRequest(List<LockRequest> requests, Use use, boolean separateWaitT
 
 	private static LockRequest stricter(LockRequest one, LockRequest other) {
 		requireSamePermits(one, other);
-		return (other.mode().compareTo(one.mode()) > 0) ? other : one;
+		return (other.mode().compareTo(one.mode()) > 0 || (one.shared() && !other.shared())) ? other : one;
 	}
 
 	/** Callers with different numbers of permits would not exclude each other. */

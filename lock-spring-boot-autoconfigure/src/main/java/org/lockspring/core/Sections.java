@@ -1,5 +1,6 @@
 package org.lockspring.core;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
@@ -28,6 +29,8 @@ final class Sections {
 
 	private final TaskLocks tasks;
 
+	private final SharedKeys shared;
+
 	private volatile boolean granting = true;
 
 	private volatile boolean ended;
@@ -35,6 +38,7 @@ final class Sections {
 	Sections(LockEngine engine) {
 		this.engine = engine;
 		this.tasks = new TaskLocks(engine);
+		this.shared = new SharedKeys(engine.lines().backends());
 	}
 
 	LockEngine engine() {
@@ -71,7 +75,9 @@ final class Sections {
 		}
 		HeldLease held = find(bound, false);
 		if (held != null) {
-			this.tasks.beforeReentry(request, held);
+			if (!held.request().shared()) {
+				this.tasks.beforeReentry(request, held);
+			}
 			return reenter(request, held);
 		}
 		for (LeaseParticipant participant : this.engine.participants()) {
@@ -80,6 +86,10 @@ final class Sections {
 				this.engine.participants().forEach((each) -> each.reentering(kept));
 				return reenter(request, kept);
 			}
+		}
+		HeldLease handedOut = find(bound, true);
+		if (handedOut != null && !Duration.ZERO.equals(this.engine.settings().complete(request).waitTime())) {
+			requireNoUpgrade(request, handedOut);
 		}
 		return null;
 	}
@@ -105,6 +115,7 @@ final class Sections {
 
 	private static @Nullable HeldLease reenter(LockRequest request, HeldLease held) {
 		SectionRequest.requireSamePermits(request, held.request());
+		requireNoUpgrade(request, held);
 		if (request.mode() == LockMode.CORRECTNESS && held.mode() == LockMode.EFFICIENCY) {
 			throw new InvalidLockDefinitionException("Lock " + request.description(),
 					"CORRECTNESS was asked for while this call holds it for EFFICIENCY, without a fencing token",
@@ -119,6 +130,14 @@ final class Sections {
 		return held.reenter() ? held : null;
 	}
 
+	private static void requireNoUpgrade(LockRequest request, HeldLease held) {
+		if (held.request().shared() && !request.shared() && held.isValid()) {
+			throw new InvalidLockDefinitionException("Lock " + request.description(),
+					"it was requested exclusively while this call or its transaction holds it shared, so it would wait for itself",
+					"Acquire the outer lock without 'shared', or release it first");
+		}
+	}
+
 	// Admission
 
 	/**
@@ -130,6 +149,7 @@ final class Sections {
 		if (!this.granting && CurrentLock.leases().isEmpty()) {
 			throw LockLines.shuttingDown(request);
 		}
+		this.shared.check(request, request.key());
 		this.engine.participants().forEach((participant) -> participant.acquiring(request));
 	}
 

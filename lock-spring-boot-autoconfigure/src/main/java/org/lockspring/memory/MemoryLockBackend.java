@@ -40,6 +40,8 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	private final LongSupplier clock;
 
+	private final MemoryReaders readers;
+
 	private volatile boolean unavailable;
 
 	/** The number of entries at which the expired ones are removed. */
@@ -52,6 +54,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	MemoryLockBackend(LongSupplier clock) {
 		this.clock = clock;
+		this.readers = new MemoryReaders(this, clock);
 	}
 
 	@Override
@@ -75,7 +78,23 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	}
 
 	private Acquisition acquire(LockAttempt attempt, String replaced) {
-		return this.unavailable ? outage(attempt) : store(attempt, replaced);
+		return this.unavailable ? outage(attempt)
+				: attempt.shared() ? this.readers.acquire(attempt) : store(attempt, replaced);
+	}
+
+	@Override
+	public boolean supportsSharedLocks() {
+		return true;
+	}
+
+	@Override
+	public CompletionStage<LockEntry> reserve(LockAttempt attempt) {
+		return CompletableFuture.completedFuture(this.readers.reserve(attempt));
+	}
+
+	@Nullable String owner(String name) {
+		Held held = this.entries.get(name);
+		return (held != null && !held.isOver(this.clock.getAsLong())) ? held.owner : null;
 	}
 
 	private static Acquisition outage(LockAttempt attempt) {
@@ -115,6 +134,9 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	@Override
 	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
+		if (attempt.shared()) {
+			this.readers.change(attempt, null);
+		}
 		return new Entry(this.entries, this.clock, attempt.name(), attempt.owner(), null).release()
 			.thenApply((found) -> true);
 	}
@@ -162,6 +184,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	 */
 	public void reset() {
 		this.entries.clear();
+		this.readers.reset();
 	}
 
 	void setAvailable(boolean available) {

@@ -28,7 +28,8 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Checks the {@linkplain SimulationRules guarantees of a lock} in simulated runs, in
  * which requests get lost, processes pause, and clocks drift. A failure shows the history
  * of the run. {@code -Dsimulation.seed=42} repeats one run, and
- * {@code -Dsimulation.runs=1000000} simulates that many.
+ * {@code -Dsimulation.runs=1000000} simulates that many. Runs with negative seeds have
+ * readers.
  */
 class LockSimulationTests {
 
@@ -58,6 +59,13 @@ class LockSimulationTests {
 	}
 
 	@Test
+	void keepsTheRulesWithReaders() {
+		for (long run = 1; run <= Long.getLong("simulation.runs", RUNS / 5); run++) {
+			assertThat(LockSimulation.run(-run)).isEmpty();
+		}
+	}
+
+	@Test
 	void seedDeterminesTheRun() {
 		for (long seed = 1; seed <= 20; seed++) {
 			assertThat(LockSimulation.history(seed)).isEqualTo(LockSimulation.history(seed)).contains("Enter(call1)");
@@ -66,7 +74,7 @@ class LockSimulationTests {
 
 	@Test
 	void diagramInTheDocumentationShowsEveryChangeOfState() throws IOException {
-		Set<String> seen = LongStream.rangeClosed(1, 2000)
+		Set<String> seen = LongStream.rangeClosed(-40, 2000)
 			.mapToObj(LockSimulation::transitions)
 			.flatMap(Set::stream)
 			.collect(Collectors.toSet());
@@ -85,6 +93,7 @@ class LockSimulationTests {
 	void findsDefect(PlantedDefect defect) throws Exception {
 		LongFunction<Optional<String>> simulation = new DefectiveClasses(defect).simulation();
 		OptionalLong seed = LongStream.rangeClosed(1, RUNS)
+			.map((run) -> defect.name().contains("READER") ? -run : run)
 			.filter((run) -> simulation.apply(run).isPresent())
 			.findFirst();
 		assertThat(seed).as("seed of a violation").isPresent();

@@ -2,7 +2,7 @@ package org.lockspring.core;
 
 /**
  * A mistake in the engine that the simulation must find. Each replaces one snippet of the
- * source code by another.
+ * source code by another. One with READER in its name is sought in runs with readers.
  */
 enum PlantedDefect {
 
@@ -102,6 +102,26 @@ enum PlantedDefect {
 
 	USED_LEASE_HAS_NO_MIN_HOLD(HeldLease.class, "leave(this, this.entry, this.uses.get() > 0)",
 			"leave(this, this.entry, false)"),
+
+	WRITER_CONTINUES_THE_ENTRY_OF_A_READER(LockLine.class, "caller.request().shared() == attempt.shared()", "true",
+			"if (!caller.request().shared()) {", "if (false) {"),
+
+	FIRST_READER_RELEASES_FOR_ALL(Share.class, "this.readers.remove(reader) && this.readers.isEmpty()",
+			"this.readers.remove(reader)"),
+
+	READER_JOINS_A_RELEASED_ENTRY(Share.class, "return !this.readers.isEmpty() && ", "return "),
+
+	READERS_JOIN_FOREVER(Share.class, "&& this.fairness.allowsHandOver(now)", ""),
+
+	WRITER_DOES_NOT_HOLD_READERS_BACK(LockLine.class,
+			"this.reservation = new Reservation(first, this.name, this.rules.owners().get());", "return;"),
+
+	WRITER_THAT_IS_GONE_HOLDS_READERS_BACK(LockLine.class, "if (end != null) {", "if (false) {"),
+
+	READER_IS_REFUSED_WITH_A_WRITER(LockLine.class, "boolean openToReaders = isHeldByReaders();",
+			"boolean openToReaders = false;"),
+
+	LOST_READER_KEEPS_ITS_SHARE(LockLine.class, "|| held.attempt().shared()) {", ") {"),
 
 	INNER_SECTION_RELEASES_THE_LOCK(HeldLease.class, "(count > 0) ? count + 1 : count", "count");
 

@@ -39,7 +39,18 @@ record SimulatedBackend(LockSimulation simulation, SimulatedProcess process) imp
 
 	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
-		return send(() -> this.simulation.store.acquire(this.process, attempt, null));
+		return send(() -> attempt.shared() ? this.simulation.store.share(this.process, attempt)
+				: this.simulation.store.acquire(this.process, attempt, null));
+	}
+
+	@Override
+	public boolean supportsSharedLocks() {
+		return true;
+	}
+
+	@Override
+	public CompletionStage<LockEntry> reserve(LockAttempt attempt) {
+		return send(() -> this.simulation.store.reserve(this.process, attempt));
 	}
 
 	@Override

@@ -32,8 +32,11 @@ final class SimulatedProcess implements LockScheduler {
 
 	final Sections sections;
 
-	/** The latest line. The engine forgets a line that is idle. */
+	/** The latest line with a queue. The engine forgets a line that is idle. */
 	LockLine line;
+
+	/** The line of each reader that was granted the lock. */
+	private final Map<LockLine.Holder, LockLine> readers = new HashMap<>();
 
 	private final Map<String, SimulatedCaller> callers = new HashMap<>();
 
@@ -65,7 +68,7 @@ final class SimulatedProcess implements LockScheduler {
 				simulation::random);
 		this.line = new LockLine("unused", rules);
 		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
-				(lock) -> this.line = new WatchedLine(lock, rules, simulation, this), this, this);
+				(lock) -> new WatchedLine(lock, rules, simulation, this), this, this);
 		this.sections = new Sections(new LockEngine(lines, this, SETTINGS, List.of(), (event) -> {
 		}, new UnusedTokens(List::of)));
 	}
@@ -164,13 +167,22 @@ final class SimulatedProcess implements LockScheduler {
 
 	// Events
 
-	void handled(Event event, List<Effect> effects) {
-		if (event instanceof Event.Released released && Boolean.TRUE.equals(released.gone())) {
+	void handled(LockLine handler, Event event, List<Effect> effects) {
+		if (event instanceof Event.Join && handler.holder() != null) {
+			this.readers.put(handler.holder(), handler);
+		}
+		if (handler.isIdle()) {
+			this.readers.values().remove(handler);
+		}
+		if (handler.equals(this.line) && event instanceof Event.Released released
+				&& Boolean.TRUE.equals(released.gone())) {
 			this.releasing.remove(released.attempt().owner());
 		}
 		for (Effect effect : effects) {
-			remember(effect);
-			this.simulation.rules.checkEffect(this, effect);
+			if (handler.equals(this.line)) {
+				remember(effect);
+			}
+			this.simulation.rules.checkEffect(this, handler, effect);
 			if (effect instanceof Effect.Renew renew && this.simulation.chance(0.1)) {
 				// Most mistakes need another event at this moment
 				after(this.simulation.network.latency(), caller(renew.caller())::interfere);
@@ -205,6 +217,11 @@ final class SimulatedProcess implements LockScheduler {
 
 	/** Return whether the process uses the entry of an owner or releases it. */
 	boolean accountsFor(String owner) {
+		if (this.readers.keySet()
+			.stream()
+			.anyMatch((reader) -> SimulatedStore.stored(((HeldLease) reader).entry()).owner().equals(owner))) {
+			return true;
+		}
 		if (this.line.isIdle()) {
 			return false;
 		}
@@ -218,7 +235,11 @@ final class SimulatedProcess implements LockScheduler {
 
 	/** Return how long a lease is valid, without ending one that is over. */
 	long remaining(HeldLease lease) {
-		return this.line.remaining(lease, now());
+		return line(lease).remaining(lease, now());
+	}
+
+	private LockLine line(HeldLease lease) {
+		return this.readers.getOrDefault(lease, this.line);
 	}
 
 	/** Return the real time at which a lease ends. */
@@ -228,7 +249,7 @@ final class SimulatedProcess implements LockScheduler {
 
 	/** Return whether the line will act before a lease ends. */
 	boolean actsBeforeEnd(HeldLease lease) {
-		return this.line.next() < now() + remaining(lease);
+		return line(lease).next() < now() + remaining(lease);
 	}
 
 	@Override

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -12,6 +13,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
@@ -33,6 +35,15 @@ final class SimulatedStore {
 
 	/** When the entry ends, or when the latest one ended. */
 	private long end;
+
+	/** When each reader ends. */
+	private final Map<Entry, Long> readers = new LinkedHashMap<>();
+
+	/** When the last reader ends, or has ended. */
+	private long readersEnd;
+
+	/** When the reservation of each owner ends. */
+	private final Map<String, Long> reservations = new LinkedHashMap<>();
 
 	private long lastToken;
 
@@ -58,6 +69,10 @@ final class SimulatedStore {
 			return answer(attempt, new Acquisition.Refused(
 					new LockUnavailableException("The store refuses", null, this.simulation.chance(0.5))));
 		}
+		if (!readers().isEmpty()) {
+			return answer(attempt, new Acquisition.Busy(Duration.ofNanos(this.readersEnd - this.simulation.now()),
+					LockBackend.READERS));
+		}
 		Entry held = entry();
 		if (held == null || held.owner().equals(replaced)) {
 			this.lastToken = Math.max(this.lastToken, this.simulation.now() / 1000) + 1;
@@ -72,9 +87,58 @@ final class SimulatedStore {
 		return answer(attempt, new Acquisition.Granted(held));
 	}
 
+	Acquisition share(SimulatedProcess process, LockAttempt attempt) {
+		long now = this.simulation.now();
+		long blockedUntil = (entry() != null) ? this.end : this.reservations.values().stream().reduce(0L, Math::max);
+		Entry reader = reader(attempt.owner());
+		if (reader == null && blockedUntil > now) {
+			return answer(attempt, new Acquisition.Busy(Duration.ofNanos(blockedUntil - now), null));
+		}
+		reader = (reader != null) ? reader : new Entry(attempt.owner(), process, this.restartsWithoutMemory, null);
+		prolong(reader, attempt.ttl());
+		return answer(attempt, new Acquisition.Granted(reader));
+	}
+
+	LockEntry reserve(SimulatedProcess process, LockAttempt attempt) {
+		this.reservations.put(attempt.owner(), this.simulation.now() + attempt.ttl().toNanos());
+		this.simulation.history.add(this.simulation.now(), "store",
+				"reserve " + attempt.owner() + " for " + attempt.ttl());
+		return new Entry(attempt.owner(), process, this.restartsWithoutMemory, null);
+	}
+
+	private void prolong(Entry reader, Duration ttl) {
+		long now = this.simulation.now();
+		this.readersEnd = Math.max(this.readersEnd,
+				this.readers.merge(reader, now - now % LockSimulation.MILLIS + ttl.toNanos(), Math::max));
+	}
+
+	/** Return the readers that have not expired. */
+	Set<Entry> readers() {
+		this.readers.values().removeIf((end) -> end <= this.simulation.now());
+		return this.readers.keySet();
+	}
+
+	private @Nullable Entry reader(String owner) {
+		return readers().stream().filter((reader) -> reader.owner().equals(owner)).findFirst().orElse(null);
+	}
+
+	/** Return what the store has of a lease's entry. */
+	static Entry stored(LockEntry entry) {
+		return (Entry) ((entry instanceof ReaderEntry part) ? part.share().entry() : entry);
+	}
+
+	/** Return when the latest writer's entry ends, or has ended. */
+	long writerEnd() {
+		return this.end;
+	}
+
 	Ownership renew(String owner, Duration ttl) {
 		Ownership found = find(owner);
-		if (found == Ownership.HELD) {
+		Entry reader = reader(owner);
+		if (reader != null) {
+			prolong(reader, ttl);
+		}
+		else if (found == Ownership.HELD) {
 			keepFor(ttl);
 		}
 		this.simulation.history.add(this.simulation.now(), "store", "renew " + owner + " for " + ttl, found);
@@ -83,7 +147,15 @@ final class SimulatedStore {
 
 	Ownership release(String owner) {
 		Ownership found = find(owner);
-		if (found == Ownership.HELD) {
+		Entry reader = reader(owner);
+		if (reader != null) {
+			this.readers.remove(reader);
+			this.readersEnd = this.readers.values().stream().reduce(this.simulation.now(), Math::max);
+		}
+		if (this.reservations.remove(owner) != null ? entry() == null : reader != null && this.readers.isEmpty()) {
+			this.listeners.forEach((listener, process) -> signal(process, listener));
+		}
+		else if (reader == null && found == Ownership.HELD) {
 			endAt(this.simulation.now());
 			this.entry = null;
 			this.listeners.forEach((listener, process) -> signal(process, listener));
@@ -115,6 +187,9 @@ final class SimulatedStore {
 		if (!withMemory) {
 			this.restartsWithoutMemory++;
 			this.entry = null;
+			this.readers.clear();
+			this.readersEnd = this.simulation.now();
+			this.reservations.clear();
 			this.lastToken = 0;
 		}
 	}
@@ -129,12 +204,12 @@ final class SimulatedStore {
 
 	/** Return whether the entry of an owner exists until a time unless it is changed. */
 	boolean keeps(Entry entry, long time) {
-		return entry.equals(entry()) && this.end >= time;
+		return (entry.equals(entry()) && this.end >= time) || this.readers.getOrDefault(entry, -1L) >= time;
 	}
 
 	/** Return since when there is no entry. */
 	long freeSince() {
-		return (entry() == null) ? this.end : Long.MAX_VALUE;
+		return (entry() == null) ? Math.max(this.end, this.readersEnd) : Long.MAX_VALUE;
 	}
 
 	long downUntil() {
@@ -143,7 +218,7 @@ final class SimulatedStore {
 
 	/** Return whether another process had an entry at a time, or later. */
 	boolean wasHeldByOther(SimulatedProcess process, long since) {
-		return this.ends.entrySet()
+		return (this.readersEnd > 0 && this.readersEnd >= since) || this.ends.entrySet()
 			.stream()
 			.anyMatch((end) -> !end.getKey().equals(process) && end.getValue() >= since);
 	}
@@ -154,6 +229,9 @@ final class SimulatedStore {
 	}
 
 	private Ownership find(String owner) {
+		if (reader(owner) != null) {
+			return Ownership.HELD;
+		}
 		Entry held = entry();
 		if (held == null) {
 			return Ownership.EXPIRED;

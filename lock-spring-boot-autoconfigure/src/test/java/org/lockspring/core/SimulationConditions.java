@@ -19,6 +19,9 @@ final class SimulationConditions {
 	/** Whether all processes want the lock all the time, so that their shares count. */
 	final boolean contest;
 
+	/** Whether some callers are readers. That is so with negative seeds. */
+	final boolean readers;
+
 	/** Whether nothing goes wrong. */
 	final boolean calm;
 
@@ -62,7 +65,8 @@ final class SimulationConditions {
 
 	SimulationConditions(LockSimulation simulation, long seed) {
 		this.simulation = simulation;
-		this.contest = seed % 100 == 50;
+		this.readers = seed < 0;
+		this.contest = Math.abs(seed) % (this.readers ? 200 : 100) == 50;
 		this.calm = this.contest || simulation.chance(0.3);
 		this.ttl = this.contest ? 10_000 * MILLIS : TTLS[(int) simulation.between(0, TTLS.length)];
 		this.maxHold = simulation.chance(0.2) ? this.ttl : 1000 * this.ttl;
@@ -151,6 +155,10 @@ final class SimulationConditions {
 		LockRequest request = LockRequest.of("lock")
 			.withMode((this.contest || this.simulation.chance(0.8)) ? this.mode : other)
 			.withMaxHold(Duration.ofNanos(this.maxHold));
+		// In a contest, the readers never leave the lock free by themselves
+		if (this.readers && (this.contest ? this.callers % 1000 != 20 : this.simulation.chance(0.65))) {
+			request = request.withMode(LockMode.EFFICIENCY).withShared(true);
+		}
 		if (this.contest) {
 			return request.withTtl(Duration.ofNanos(this.ttl)).withWaitTime(Duration.ofMinutes(1));
 		}

@@ -45,11 +45,17 @@ final class SimulationHistory {
 		if (value instanceof List<?> list) {
 			return list.stream().map(SimulationHistory::describe).collect(Collectors.joining(", "));
 		}
+		if (value instanceof Share share) {
+			return share.attempt().owner();
+		}
+		if (value instanceof ReaderEntry part) {
+			return "part of " + describe(part.share());
+		}
 		if (value instanceof LockAttempt attempt) {
 			return attempt.owner();
 		}
 		if (value instanceof LockLine.Holder holder) {
-			return holder.request().caller();
+			return holder.request().caller() + (holder.request().shared() ? " reads" : "");
 		}
 		if (value instanceof Hold hold) {
 			return "instead of " + hold.attempt().owner();

@@ -38,6 +38,9 @@ final class SimulationRules {
 
 	private @Nullable Hold latest;
 
+	/** The latest time at which a writer waited for the lock, or had an entry. */
+	private long writerSeen = -1000 * MILLIS;
+
 	private long highestToken;
 
 	/** The highest token that the resource has seen. It refuses lower ones. */
@@ -96,6 +99,7 @@ final class SimulationRules {
 	 */
 	void checkAnswer(SimulatedCaller caller, boolean busy) {
 		Long since = this.waiting.remove(caller);
+		this.writerSeen = holdsReadersBack(caller) ? this.simulation.now() : this.writerSeen;
 		require(since != null, "%s is answered once", caller);
 		if (busy && since != null) {
 			checkRefusal(caller, since);
@@ -105,6 +109,11 @@ final class SimulationRules {
 
 	/** Check that a caller is refused only if others had the lock or waited for it. */
 	private void checkRefusal(SimulatedCaller caller, long since) {
+		if (caller.request().shared()) {
+			require(!this.conditions.calm || !this.conditions.signals || this.writerSeen >= since - TOLERANCE,
+					"Only a writer keeps the reader %s out", caller);
+			return;
+		}
 		boolean queued = this.latestAnswers.getOrDefault(caller.process(), -1L) >= since
 				|| this.waiting.keySet().stream().anyMatch((other) -> other.process().equals(caller.process()));
 		// The store may still have to receive the release of another process
@@ -118,10 +127,10 @@ final class SimulationRules {
 
 	// One caller at a time holds the lock, and the store knows it
 
-	void checkEffect(SimulatedProcess process, Effect effect) {
+	void checkEffect(SimulatedProcess process, LockLine line, Effect effect) {
 		if (effect instanceof Effect.Grant grant) {
-			Hold hold = new Hold(process.caller(grant.caller()), (HeldLease) process.line.holder(),
-					(SimulatedStore.Entry) grant.entry());
+			Hold hold = new Hold(process.caller(grant.caller()), (HeldLease) line.holder(),
+					SimulatedStore.stored(grant.entry()));
 			grant(hold);
 			hold.lease.loss().thenRun(() -> lost(hold));
 			this.shares.merge(process, 1, Integer::sum);
@@ -154,7 +163,7 @@ final class SimulationRules {
 		// The request that keeps an entry for minHold may get lost, and is not repeated
 		boolean kept = this.conditions.isReliable() && this.simulation.store.downUntil() == 0;
 		if (kept && before != null && before.caller.process().pausedTime() == 0 && !before.isExcused()
-				&& !hold.isExcused()) {
+				&& !hold.isExcused() && !hold.sharesWith(before)) {
 			require(this.simulation.now() >= before.earliestEnd(), "%s does not get the lock before the minHold of %s",
 					hold.caller, before.caller);
 		}
@@ -183,19 +192,48 @@ final class SimulationRules {
 		Hold holder = null;
 		for (Hold hold : this.holds) {
 			if (checkLease(hold) && !hold.isExcused()) {
-				require(holder == null, "%s does not hold the lock while another caller holds it", hold.caller);
+				require(holder == null || hold.sharesWith(holder),
+						"%s does not hold the lock while another caller holds it, unless both are readers",
+						hold.caller);
 				holder = hold;
 			}
 		}
 		SimulatedStore.Entry entry = this.simulation.store.entry();
 		require(entry == null || !entry.process().isRunning() || entry.process().accountsFor(entry.owner()),
 				"The process uses or releases the %s", entry);
+		if (this.conditions.readers) {
+			checkReaders();
+		}
 		if (this.conditions.calm) {
 			long free = this.simulation.store.freeSince();
 			long limit = (this.conditions.signals ? 50 : 300) * MILLIS;
 			this.waiting.forEach((caller, since) -> require(this.simulation.now() - Math.max(free, since) < limit,
 					"The lock does not stay free while %s waits for it", caller));
 		}
+	}
+
+	/** A writer that tries only once does not. */
+	private static boolean holdsReadersBack(SimulatedCaller caller) {
+		return !caller.request().shared() && !caller.request().waitTime().isZero();
+	}
+
+	private void checkReaders() {
+		long now = this.simulation.now();
+		for (SimulatedStore.Entry entry : this.simulation.store.readers()) {
+			require(!entry.process().isRunning() || entry.process().accountsFor(entry.owner()),
+					"The process uses or releases the %s", entry);
+		}
+		this.writerSeen = Math.max(this.writerSeen, Math.min(now, this.simulation.store.writerEnd()));
+		this.waiting.forEach((caller, since) -> {
+			if (holdsReadersBack(caller)) {
+				this.writerSeen = now;
+				require(!this.conditions.contest || now - since < 300 * MILLIS, "Readers do not starve %s", caller);
+			}
+		});
+		long limit = (this.conditions.signals ? 50 : 300) * MILLIS;
+		this.waiting
+			.forEach((caller, since) -> require(!this.conditions.calm || now - Math.max(this.writerSeen, since) < limit,
+					"%s waits only for writers", caller));
 	}
 
 	private boolean checkLease(Hold hold) {
@@ -262,8 +300,9 @@ final class SimulationRules {
 					process);
 			int sum = this.shares.values().stream().mapToInt(Integer::intValue).sum();
 			int even = sum / this.simulation.processes().size();
-			require(!this.conditions.contest || this.shares.getOrDefault(process, 0) >= even / 2,
-					"The processes have fair shares: %s", this.shares);
+			require(!this.conditions.contest || this.conditions.readers
+					|| this.shares.getOrDefault(process, 0) >= even / 2, "The processes have fair shares: %s",
+					this.shares);
 		}
 	}
 
@@ -290,6 +329,10 @@ final class SimulationRules {
 			this.lease = lease;
 			this.caller = caller;
 			this.entry = entry;
+		}
+
+		boolean sharesWith(Hold other) {
+			return this.caller.request().shared() && other.caller.request().shared();
 		}
 
 		long remaining() {

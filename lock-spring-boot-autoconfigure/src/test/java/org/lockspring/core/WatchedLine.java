@@ -9,6 +9,8 @@ final class WatchedLine extends LockLine {
 
 	private final SimulatedProcess process;
 
+	private boolean begun;
+
 	WatchedLine(String name, Rules rules, LockSimulation simulation, SimulatedProcess process) {
 		super(name, rules);
 		this.simulation = simulation;
@@ -20,13 +22,20 @@ final class WatchedLine extends LockLine {
 		if (event instanceof Event.Leave leave) {
 			this.simulation.rules.left(this.process.caller(leave.caller()));
 		}
+		if (!this.begun) {
+			this.begun = true;
+			if (!(event instanceof Event.Join)
+					&& !(event instanceof Event.Leave leave && leave.caller().request().shared())) {
+				this.process.line = this;
+			}
+		}
 		State before = state();
 		List<Effect> effects = super.on(event, now);
 		if (before != state()) {
 			this.simulation.transitions.add(before + " --> " + state());
 		}
 		this.simulation.history.add(this.simulation.now(), this.process, event, effects, state());
-		this.process.handled(event, effects);
+		this.process.handled(this, event, effects);
 		return effects;
 	}
 

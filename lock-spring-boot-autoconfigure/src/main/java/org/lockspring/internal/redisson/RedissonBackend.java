@@ -210,6 +210,16 @@ final class RedissonBackend implements LockBackend {
 	}
 
 	@Override
+	public boolean supportsSharedLocks() {
+		return this.store.supportsSharedLocks();
+	}
+
+	@Override
+	public CompletionStage<LockEntry> reserve(LockAttempt attempt) {
+		return this.store.reserve(attempt);
+	}
+
+	@Override
 	public void validate(LockRequest request) {
 		this.store.validate(request);
 	}

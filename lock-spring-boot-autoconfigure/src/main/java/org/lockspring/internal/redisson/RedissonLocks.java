@@ -60,6 +60,11 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 		if (rlock == null) {
 			return;
 		}
+		if (request.shared()) {
+			throw new InvalidLockDefinitionException("Lock " + request.description(),
+					"it is shared, and lock.redisson.names lists its key, whose RLock admits only one holder",
+					"Remove 'shared' until you have removed the name from the list");
+		}
 		if (request.permits() > 1) {
 			this.mistakes.suspect(subject(request),
 					"lock.redisson.names does not share permits with Redisson's semaphores, so old instances "
