@@ -539,6 +539,7 @@
 								<include>org/lockspring/LockBackendContract.class</include>
 								<include>org/lockspring/LockBackendSteps.class</include>
 								<include>org/lockspring/SharedCounter.class</include>
+								<include>org/lockspring/SharedLockContract.class</include>
 								<include>org/lockspring/testing/Entries.class</include>
 								<include>org/lockspring/testing/LongTtl.class</include>
 							</includes>
@@ -596,8 +597,9 @@
 											<exclude>org.lockspring.internal</exclude>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
-											<!-- An attribute with a default -->
+											<!-- Attributes with defaults -->
 											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#shared()</exclude>
 										</excludes>
 									</parameter>
 								</configuration>
@@ -621,6 +623,7 @@
 											<exclude>org.lockspring.core.LockLine$*</exclude>
 											<!-- Attributes with defaults -->
 											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#shared()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
 										</excludes>
 									</parameter>
@@ -659,6 +662,7 @@
 											<!-- Additions that japicmp mistakes for breaks: a class, and attributes with defaults -->
 											<exclude>org.lockspring.leader.LeaderElection</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
+											<exclude>org.lockspring.annotation.DistributedLock#shared()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#once()</exclude>
 											<exclude>org.lockspring.annotation.DistributedLock#permits()</exclude>

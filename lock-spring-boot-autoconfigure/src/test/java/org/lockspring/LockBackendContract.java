@@ -39,7 +39,7 @@ import static org.awaitility.Awaitility.await;
  * Not part of it, since only the store's own tests can produce it: what happens when the
  * store is slow, refuses, or is away.
  */
-public abstract class LockBackendContract extends LockBackendSteps {
+public abstract class LockBackendContract extends SharedLockContract {
 
 	@ParameterizedTest
 	@EnumSource

@@ -118,6 +118,15 @@ public @interface DistributedLock {
 	int permits() default 1;
 
 	/**
+	 * Whether this is a read lock, which any number of calls hold at once. An ordinary
+	 * lock on the same key is the write lock. Only in EFFICIENCY, and on the backends
+	 * {@code redis}, {@code jdbc} and {@code memory}.
+	 * @return whether the lock is shared, by default {@code false}
+	 * @see org.lockspring.LockRequest#withShared
+	 */
+	boolean shared() default false;
+
+	/**
 	 * The reaction if the lock is still busy after the wait time.
 	 * @return the reaction, by default an exception
 	 */

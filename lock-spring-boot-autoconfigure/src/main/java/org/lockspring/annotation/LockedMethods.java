@@ -130,6 +130,7 @@ final class LockedMethods {
 		request = with(request, request::withTtl, subject + " ttl", annotation.ttl(), "10ms to 365d");
 		request = with(request, request::withWaitTime, subject + " waitTime", annotation.waitTime(), "0s to 24h");
 		request = withPermits(request, subject, annotation.permits());
+		request = withShared(request, subject, annotation);
 		LockSettings settings = this.beanFactory.getBeanProvider(LockSettings.class).getIfAvailable();
 		request = (settings != null) ? settings.complete(request) : request;
 		request = with(request, request::withMinHold, subject + " minHold", annotation.minHold(),
@@ -201,6 +202,20 @@ final class LockedMethods {
 
 	private void checkNotEmpty(String subject, String text, String consequence) {
 		this.placeholders.checkNotEmpty(subject, text, consequence, this.mistakes.get());
+	}
+
+	private static LockRequest withShared(LockRequest request, String subject, DistributedLock annotation) {
+		String remedy = "Remove 'shared', or use mode = EFFICIENCY without 'permits' and 'once'";
+		if (annotation.shared() && !annotation.once().isEmpty()) {
+			throw new InvalidLockDefinitionException(subject + " shared",
+					"work that is done once needs a lock that excludes other runs", remedy);
+		}
+		try {
+			return request.withShared(annotation.shared());
+		}
+		catch (IllegalArgumentException ex) {
+			throw new InvalidLockDefinitionException(subject + " shared", String.valueOf(ex.getMessage()), remedy, ex);
+		}
 	}
 
 	private static LockRequest withPermits(LockRequest request, String subject, int permits) {

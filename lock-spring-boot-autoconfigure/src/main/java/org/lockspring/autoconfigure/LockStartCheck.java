@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.LockBackend;
@@ -38,6 +39,12 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 			}
 			this.requirements.forEach((requirement) -> requirement.check(mode, backend, methods));
 		});
+		List<LockRequest> requests = Stream.of(LockMode.values())
+			.flatMap((mode) -> this.definitions.requests(mode).stream())
+			.toList();
+		if (requests.stream().anyMatch(LockRequest::shared)) {
+			this.backends.ifAvailable((available) -> available.validateShared(requests));
+		}
 		this.assumptions.ifAvailable((available) -> {
 			Stream.of(LockMode.values())
 				.filter((mode) -> !this.definitions.methods(mode).isEmpty())

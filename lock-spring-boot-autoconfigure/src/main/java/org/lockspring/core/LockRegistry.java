@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -42,7 +43,7 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	// Not static: two registries must not see each other's leases
 	@SuppressWarnings("ThreadLocalUsage")
-	private final ThreadLocal<Map<String, List<Hold>>> holds = ThreadLocal.withInitial(HashMap::new);
+	private final ThreadLocal<Map<Side, List<Hold>>> holds = ThreadLocal.withInitial(HashMap::new);
 
 	/**
 	 * Create a registry.
@@ -74,10 +75,25 @@ public class LockRegistry implements AopInfrastructureBean {
 	 * request. Its wait time has no effect: the caller chooses it with the method of the
 	 * lock.
 	 * @param request the request
-	 * @return the lock, which equals all others of the same key
+	 * @return the lock, which equals all others of the same key that are shared if it is
 	 */
 	public Lock obtain(LockRequest request) {
 		return new LeaseLock(this, request);
+	}
+
+	/**
+	 * Return the read and the write lock of a key. The write lock is the one of
+	 * {@link #obtain(Object)}. The read lock is {@linkplain LockRequest#withShared
+	 * shared}, and always in {@link LockMode#EFFICIENCY}.
+	 * <p>
+	 * A thread that holds the write lock may take the read lock, and stays alone until it
+	 * has unlocked both. If it holds only the read lock, locking the write lock throws an
+	 * {@link org.lockspring.InvalidLockDefinitionException}.
+	 * @param key the key, as for {@link #obtain(Object)}
+	 * @return the pair of locks
+	 */
+	public ReadWriteLock obtainReadWrite(Object key) {
+		return new LockPair(obtain(request(key).withShared(true)), obtain(key));
 	}
 
 	/**
@@ -90,7 +106,8 @@ public class LockRegistry implements AopInfrastructureBean {
 	 * lock then ends at the same time as before
 	 */
 	public void renew(Object key, Duration ttl) {
-		List<Hold> own = holds(request(key));
+		LockRequest request = request(key);
+		List<Hold> own = holds(request.withShared(!this.holds.get().containsKey(Side.of(request))));
 		own.get(own.size() - 1).lease.extend(ttl);
 	}
 
@@ -100,12 +117,24 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	/** Return how the current thread holds a lock, oldest first. */
 	private List<Hold> holds(LockRequest request) {
-		List<Hold> own = this.holds.get().get(request.key());
+		List<Hold> own = this.holds.get().get(Side.of(request));
 		if (own == null) {
 			throw new IllegalMonitorStateException(
 					"The lock " + request.description() + " is not held by thread " + Thread.currentThread().getName());
 		}
 		return own;
+	}
+
+	private record LockPair(Lock readLock, Lock writeLock) implements ReadWriteLock {
+	}
+
+	/** A thread holds and unlocks the read and the write lock of a key separately. */
+	private record Side(String key, boolean shared) {
+
+		static Side of(LockRequest request) {
+			return new Side(request.key(), request.shared());
+		}
+
 	}
 
 	private record LeaseLock(LockRegistry registry, LockRequest request) implements Lock {
@@ -166,7 +195,7 @@ public class LockRegistry implements AopInfrastructureBean {
 		private boolean acquire(Duration waitTime) {
 			Optional<LockLease> lease = this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime));
 			lease.ifPresent((acquired) -> this.registry.holds.get()
-				.computeIfAbsent(this.request.key(), (key) -> new ArrayList<>(1))
+				.computeIfAbsent(Side.of(this.request), (key) -> new ArrayList<>(1))
 				.add(new Hold(acquired, CurrentLock.bind(acquired))));
 			return lease.isPresent();
 		}
@@ -177,7 +206,7 @@ public class LockRegistry implements AopInfrastructureBean {
 			// Holds of a lost lease end first: the others have acquired the lock again
 			Hold ended = own.remove(own.get(0).lease.isValid() ? own.size() - 1 : 0);
 			if (own.isEmpty()) {
-				this.registry.holds.get().remove(this.request.key());
+				this.registry.holds.get().remove(Side.of(this.request));
 			}
 			ended.end();
 		}
@@ -191,7 +220,7 @@ public class LockRegistry implements AopInfrastructureBean {
 		@Override
 		public boolean equals(@Nullable Object other) {
 			return other instanceof LeaseLock lock && lock.registry.equals(this.registry)
-					&& lock.request.key().equals(this.request.key());
+					&& Side.of(lock.request).equals(Side.of(this.request));
 		}
 
 		@Override

@@ -213,7 +213,7 @@ class CallerContractTests {
 			this.store.reset();
 		}
 		this.work.complete("result");
-		if (this.locks == Locks.PERMITS) {
+		if (this.locks == Locks.PERMITS || this.locks == Locks.SHARED) {
 			assertThat(this.outcome).succeedsWithin(PATIENCE).isEqualTo("result");
 		}
 		else {
@@ -380,6 +380,8 @@ class CallerContractTests {
 
 		PERMITS(TwoPermits.class, 1, "b"),
 
+		SHARED(SharedAndOrdinary.class, 2, "a", "b"),
+
 		/** The sender of the call holds {@code a}. */
 		SENDER(SeveralKeys.class, 2, "a", "b", "c");
 
@@ -418,6 +420,12 @@ class CallerContractTests {
 
 	@DistributedLock(key = "b", permits = 2, waitTime = "8s", minHold = "1m", onBusy = OnBusy.SKIP)
 	static class TwoPermits extends ContractMethods {
+
+	}
+
+	@DistributedLock(key = "a", waitTime = "8s", minHold = "1m", onBusy = OnBusy.SKIP)
+	@DistributedLock(key = "b", shared = true, waitTime = "8s", minHold = "1m", onBusy = OnBusy.SKIP)
+	static class SharedAndOrdinary extends ContractMethods {
 
 	}
 
