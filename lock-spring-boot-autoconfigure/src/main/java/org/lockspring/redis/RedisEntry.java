@@ -54,7 +54,7 @@ record RedisEntry(LockCommands commands, ReleaseChannels channels, LockAttempt a
 		});
 	}
 
-	private CompletableFuture<Ownership> ownership(CompletableFuture<Long> answer, String failure) {
+	CompletableFuture<Ownership> ownership(CompletableFuture<Long> answer, String failure) {
 		return answer.handle((found, ex) -> {
 			if (ex != null) {
 				throw RedisFailure.translate(ex, this.attempt, failure, this.channels.address());

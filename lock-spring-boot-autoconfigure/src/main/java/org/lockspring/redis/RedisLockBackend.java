@@ -99,7 +99,7 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 
 	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
-		if (attempt.mode() == LockMode.CORRECTNESS) {
+		if (attempt.mode() == LockMode.CORRECTNESS || attempt.shared()) {
 			return acquire(attempt, "");
 		}
 		return this.commands.setIfAbsent(attempt.name(), attempt.owner(), attempt.ttl().toMillis())
@@ -120,7 +120,8 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 		var sent = fenced
 				? this.commands.run(LockScript.ACQUIRE_FENCED, 2, attempt.name(), attempt.name() + ":fence",
 						attempt.owner(), ttl, this.fenceRetention, replaced)
-				: this.commands.run(LockScript.ACQUIRE, 1, attempt.name(), attempt.owner(), ttl, replaced);
+				: attempt.shared() ? shared(attempt).run(ReaderScript.ACQUIRE, attempt.ttl(), "")
+						: this.commands.run(LockScript.ACQUIRE, 1, attempt.name(), attempt.owner(), ttl, replaced);
 		return sent.handle((answer, ex) -> {
 			if (ex != null) {
 				return failed(attempt, ex);
@@ -134,7 +135,22 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 	}
 
 	private Acquisition granted(LockAttempt attempt, @Nullable FencingToken token) {
-		return new Acquisition.Granted(new RedisEntry(this.commands, this.channels, attempt, token));
+		return new Acquisition.Granted(
+				attempt.shared() ? shared(attempt) : new RedisEntry(this.commands, this.channels, attempt, token));
+	}
+
+	private SharedEntry shared(LockAttempt attempt) {
+		return new SharedEntry(this.commands, this.channels, attempt);
+	}
+
+	@Override
+	public boolean supportsSharedLocks() {
+		return true;
+	}
+
+	@Override
+	public CompletionStage<LockEntry> reserve(LockAttempt attempt) {
+		return shared(attempt).run(ReaderScript.RESERVE, attempt.ttl(), "").thenApply((done) -> shared(attempt));
 	}
 
 	private Acquisition failed(LockAttempt attempt, Throwable ex) {
@@ -148,6 +164,9 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 
 	@Override
 	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
+		if (attempt.shared()) {
+			return shared(attempt).release().thenApply(Ownership.HELD::equals);
+		}
 		return new RedisEntry(this.commands, this.channels, attempt, null).delete().thenApply((answer) -> answer > 0);
 	}
 

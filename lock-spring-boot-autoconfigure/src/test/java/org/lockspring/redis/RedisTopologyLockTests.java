@@ -62,9 +62,21 @@ class RedisTopologyLockTests {
 					leases.forEach((lease) -> await()
 						.until(() -> Long.valueOf(0).equals(cluster.command("EXISTS", lease.name()))));
 				}
+				STRANGE_KEYS.forEach((key) -> assertWriterFollowsReader(template, cluster, LockRequest.of(key)));
 				return null;
 			});
 		}
+	}
+
+	private static void assertWriterFollowsReader(LockTemplate template, RedisCluster cluster, LockRequest request) {
+		LockLease reader = template.acquireDetached(request.withShared(true));
+		reader.extend(LongTtl.VALUE);
+		CompletableFuture<Boolean> writer = CompletableFuture
+			.supplyAsync(() -> template.execute(request.withWaitTime(Duration.ofMinutes(2)), LockLease::isValid));
+		await().until(() -> Long.valueOf(1).equals(cluster.command("EXISTS", reader.name() + ":writers")));
+		assertThat(writer).isNotDone();
+		reader.close();
+		assertThat(writer.join()).isTrue();
 	}
 
 	@ParameterizedTest

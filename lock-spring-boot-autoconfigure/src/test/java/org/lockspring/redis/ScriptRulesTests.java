@@ -45,7 +45,7 @@ class ScriptRulesTests {
 				.filter((line) -> line.contains("\"EVAL\""))
 				.toList();
 			assertThat(scripts).allSatisfy((script) -> assertThat(script).doesNotContainPattern(REFUSED))
-				.hasSizeGreaterThanOrEqualTo(17);
+				.hasSizeGreaterThanOrEqualTo(22);
 		}
 	}
 
@@ -59,6 +59,14 @@ class ScriptRulesTests {
 			backend.find(NAME);
 			entry.release().toCompletableFuture().join();
 		}
+		LockEntry reader = Entries.granted(backend,
+				new LockAttempt(NAME, "reader", LockMode.EFFICIENCY, LongTtl.VALUE, "'k'", true));
+		Entries.renew(reader, LongTtl.VALUE);
+		reader.release().toCompletableFuture().join();
+		backend.reserve(new LockAttempt(NAME, "writer", LockMode.EFFICIENCY, LongTtl.VALUE, "'k'"))
+			.thenCompose(LockEntry::release)
+			.toCompletableFuture()
+			.join();
 		backend.raiseToken(NAME, 1).toCompletableFuture().join();
 	}
 
