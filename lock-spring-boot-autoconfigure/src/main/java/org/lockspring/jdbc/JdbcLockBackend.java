@@ -210,6 +210,17 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	}
 
 	@Override
+	public boolean supportsSharedLocks() {
+		return true;
+	}
+
+	@Override
+	public CompletionStage<LockEntry> reserve(LockAttempt attempt) {
+		return CompletableFuture
+			.completedFuture(table("Lock " + attempt.description() + " could not be reserved").reserve(attempt));
+	}
+
+	@Override
 	public boolean supportsNamedLocks() {
 		return true;
 	}

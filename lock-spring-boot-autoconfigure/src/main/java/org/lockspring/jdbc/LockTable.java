@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
@@ -106,26 +107,63 @@ final class LockTable {
 	 */
 	Acquisition acquire(LockAttempt attempt, String predecessor, boolean transferable) {
 		this.oldRows.use(attempt.name());
-		Answer answer;
+		boolean reusable = transferable && this.paths == null;
+		Acquisition result;
 		try {
-			answer = this.blocked
-				.await(() -> tryOnce(this.direct, (session) -> acquire(session, attempt, predecessor)));
+			result = this.blocked
+				.await(() -> tryOnce(this.direct, (session) -> attempt.shared() ? share(session, attempt, reusable)
+						: result(acquire(session, attempt, predecessor), attempt, reusable)));
 		}
 		catch (DataAccessException ex) {
 			LockUnavailableException failure = translate(ex,
 					"Lock " + attempt.description() + " could not be acquired");
-			if (LockFailure.isAnswered(ex)) {
+			// A reader's earlier statements may have succeeded
+			if (LockFailure.isAnswered(ex) && !attempt.shared()) {
 				return new Acquisition.Refused(failure);
 			}
 			throw failure;
 		}
-		if (answer.granted && this.paths != null) {
+		if (result instanceof Acquisition.Granted && this.paths != null) {
 			verify(this.paths, attempt);
 		}
-		return answer.granted
-				? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable && this.paths == null))
+		return result;
+	}
+
+	private Acquisition result(Answer answer, LockAttempt attempt, boolean transferable) {
+		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable))
 				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
 						: new Acquisition.Busy(null, null);
+	}
+
+	private Acquisition share(JdbcSession session, LockAttempt attempt, boolean transferable) {
+		prepare(session, attempt);
+		return rows(session, attempt, this.direct)
+			.acquire(
+					(group) -> acquire(session,
+							new LockAttempt(attempt.name(), group, attempt.mode(), attempt.ttl(),
+									attempt.description()),
+							group).granted,
+					(group) -> new Acquisition.Granted(new SharedRow(this, attempt, group, transferable)));
+	}
+
+	LockEntry reserve(LockAttempt attempt) {
+		return call("Lock " + attempt.description() + " could not be reserved", (session) -> {
+			prepare(session, attempt);
+			rows(session, attempt, this.direct).write();
+			return new SharedRow(this, attempt, "", false);
+		});
+	}
+
+	CompletionStage<Ownership> update(LockAttempt attempt, String operation,
+			Function<ReaderRows, Ownership> statements) {
+		EntryPath path = pathOf(attempt);
+		return onOwnDatabase(attempt, () -> send(path, "Lock " + attempt.description() + " could not be " + operation,
+				(session) -> statements.apply(rows(session, attempt, path))));
+	}
+
+	private ReaderRows rows(JdbcSession session, LockAttempt attempt, EntryPath path) {
+		return new ReaderRows(session, attempt, this.owners.fit(session, attempt.owner()), path,
+				(sql) -> limitWait(session, sql));
 	}
 
 	private void verify(EntryPaths paths, LockAttempt attempt) {
@@ -140,11 +178,15 @@ final class LockTable {
 		}
 	}
 
-	private Answer acquire(JdbcSession session, LockAttempt attempt, String predecessor) {
+	private void prepare(JdbcSession session, LockAttempt attempt) {
 		session.verifyServer();
 		if (this.paths != null) {
 			this.paths.locate(attempt, session);
 		}
+	}
+
+	private Answer acquire(JdbcSession session, LockAttempt attempt, String predecessor) {
+		prepare(session, attempt);
 		Map<String, Object> row = row(session, attempt);
 		row.put("ttl", micros(attempt.ttl()));
 		row.put("predecessor", this.owners.fit(session, predecessor));
@@ -193,15 +235,20 @@ final class LockTable {
 	}
 
 	private CompletionStage<Ownership> update(String sql, String operation, Entry entry, Duration ttl) {
-		EntryPaths verified = this.paths;
 		EntryPath path = pathOf(entry.attempt);
-		CompletionStage<Ownership> response = update(path, sql, operation, entry, ttl);
-		if (verified == null || verified.of(entry.attempt) == null) {
+		return onOwnDatabase(entry.attempt, () -> update(path, sql, operation, entry, ttl));
+	}
+
+	private CompletionStage<Ownership> onOwnDatabase(LockAttempt attempt,
+			Supplier<CompletionStage<Ownership>> request) {
+		EntryPaths verified = this.paths;
+		CompletionStage<Ownership> response = request.get();
+		if (verified == null || verified.of(attempt) == null) {
 			return response;
 		}
 		// This thread may have another tenant by now
-		return response.thenCompose((found) -> (found == Ownership.HELD) ? response : response
-			.thenComposeAsync((missed) -> update(path, sql, operation, entry, ttl), verified.withoutContext()));
+		return response.thenCompose((found) -> (found == Ownership.HELD) ? response
+				: response.thenComposeAsync((missed) -> request.get(), verified.withoutContext()));
 	}
 
 	private EntryPath pathOf(LockAttempt attempt) {
@@ -230,6 +277,9 @@ final class LockTable {
 	 * @return whether the attempt had acquired it
 	 */
 	CompletionStage<Boolean> abandon(LockAttempt attempt) {
+		if (attempt.shared()) {
+			return update(attempt, "released", ReaderRows::release).thenApply(Ownership.HELD::equals);
+		}
 		EntryPath path = pathOf(attempt);
 		return send(path, "Lock " + attempt.description() + " could not be released", (session) -> {
 			Map<String, Object> row = row(session, attempt);
@@ -314,8 +364,8 @@ final class LockTable {
 	}
 
 	private Map<String, Object> row(JdbcSession session, LockAttempt attempt) {
-		return new HashMap<>(
-				Map.of("name", new SqlKey(attempt.name()), "owner", this.owners.fit(session, attempt.owner())));
+		return new HashMap<>(Map.of("name", new SqlKey(attempt.shared() ? ReaderRows.name(attempt) : attempt.name()),
+				"owner", this.owners.fit(session, attempt.owner())));
 	}
 
 	private static long micros(Duration duration) {
