@@ -35,6 +35,7 @@ final class Ledger implements AutoCloseable {
 		}
 		if (library.equals(Release.CURRENT)) {
 			sources.add(NamedEditors.class.getName());
+			sources.add(SharedReaders.class.getName());
 		}
 		if (!sources.isEmpty()) {
 			all.add("spring.main.sources=" + String.join(",", sources));

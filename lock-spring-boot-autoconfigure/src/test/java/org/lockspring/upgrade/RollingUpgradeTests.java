@@ -116,6 +116,7 @@ class RollingUpgradeTests {
 				assertThat(current.transfer()).isGreaterThan(storedToken);
 				assertExclusion(release, old, current);
 				assertNamedLock(old, current, backend);
+				assertSharedLock(old, current, backend);
 				assertNoLostUpdate(database, old, current);
 				if (fenced) {
 					assertStaleTokenIsRefused(old, current);
@@ -167,6 +168,25 @@ class RollingUpgradeTests {
 			assertThat(current.get(acquire, name)).contains("LockNotAcquiredException");
 			old.release("draft");
 		}
+	}
+
+	private static void assertSharedLock(Ledger old, Ledger current, String backend) {
+		String acquire = "/shared/acquire?key=prices";
+		if (!List.of("redis", "jdbc", "transaction").contains(backend)) {
+			assertThat(current.get(acquire)).contains("'" + backend + "' has no shared locks");
+			return;
+		}
+		assertThat(List.of(current.get(acquire), current.get(acquire))).containsOnly("shared");
+		for (int reader = 0; reader < 2; reader++) {
+			old.assertBusy("prices", LockMode.EFFICIENCY);
+			if (!backend.equals("transaction")) {
+				old.assertBusy("prices", LockMode.CORRECTNESS);
+			}
+			assertThat(current.get("/shared/release")).isEqualTo("released");
+		}
+		old.hold("prices", LockMode.EFFICIENCY);
+		assertThat(current.get(acquire)).contains("LockNotAcquiredException");
+		old.release("prices");
 	}
 
 	private static long exclude(Ledger holder, Ledger other, String key, LockMode mode) {
