@@ -17,7 +17,8 @@ enum RedisFailure {
 
 	NO_PERMISSION("NOPERM|ACL failure in script|can't run this command|can't access at least one",
 			"Allow the Redis user the commands SET, GET, DEL, PEXPIRE, PTTL, TIME, SCAN, EVAL and EVALSHA on the keys of "
-					+ "lock.namespace, and PUBLISH, SUBSCRIBE and UNSUBSCRIBE on its channels"),
+					+ "lock.namespace, and PUBLISH, SUBSCRIBE and UNSUBSCRIBE on its channels. Shared locks also "
+					+ "need ZADD, ZREM, ZSCORE, ZREVRANGE and ZREMRANGEBYSCORE"),
 
 	NO_LOGIN("NOAUTH|WRONGPASS", "Set spring.data.redis.username and spring.data.redis.password"),
 

@@ -199,6 +199,17 @@ class RedisErrorTests {
 		assertThat(this.server.command("EXISTS", NAME)).isEqualTo(0L);
 	}
 
+	@Test
+	void fullMemoryLetsAReaderRenewAndRelease() {
+		LockEntry held = Entries.granted(this.backend,
+				new LockAttempt(NAME, "reader", LockMode.EFFICIENCY, LongTtl.VALUE, "'order:1'", true));
+		this.server.command("CONFIG", "SET", "maxmemory", "1");
+		assertThat(Entries.renew(held, Duration.ofHours(2))).isEqualTo(Ownership.HELD);
+		assertThat((Long) this.server.command("TTL", NAME)).isGreaterThan(3600);
+		assertThat(held.release()).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(Ownership.HELD);
+		assertThat(this.server.command("DBSIZE")).isEqualTo(0L);
+	}
+
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void busyScriptIsWaitedOutWithinTheWaitTime(LockMode mode) throws InterruptedException {

@@ -100,6 +100,22 @@ abstract class RedisProductContract {
 	}
 
 	@Test
+	void denialOfSortedSetsIsPermanentUntilItsRemedyIsApplied() {
+		LockBackend backend = user(RedisDriver.LETTUCE, "-@sortedset").backend();
+		LockAttempt reader = new LockAttempt(NAME, "reader", LockMode.EFFICIENCY, LongTtl.VALUE, "'k'", true);
+		allow(this.server, assertPermanent(() -> Entries.granted(backend, reader)));
+		this.server.command("ACL", "LOG", "RESET");
+		LockEntry entry = Entries.granted(backend, reader);
+		Entries.renew(entry, LongTtl.VALUE);
+		backend.reserve(new LockAttempt(NAME, "writer", LockMode.EFFICIENCY, LongTtl.VALUE, "'k'"))
+			.thenCompose(LockEntry::release)
+			.toCompletableFuture()
+			.join();
+		entry.release().toCompletableFuture().join();
+		assertThat((List<?>) this.server.command("ACL", "LOG")).isEmpty();
+	}
+
+	@Test
 	void denialInsideAScriptOfRedlockIsPermanentUntilItsRemedyIsApplied() {
 		List<RedisServer> servers = List.of(this.server, closeLater(start()), closeLater(start()));
 		servers.forEach((node) -> node.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all"));
