@@ -149,7 +149,7 @@ final class Sections {
 		if (!this.granting && CurrentLock.leases().isEmpty()) {
 			throw LockLines.shuttingDown(request);
 		}
-		this.shared.check(request, request.key());
+		this.shared.admit(request);
 		this.engine.participants().forEach((participant) -> participant.acquiring(request));
 	}
 

@@ -2,7 +2,10 @@ package org.lockspring.core;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -16,13 +19,29 @@ final class SharedKeys {
 
 	private static final int MAX_KEYS = 10_000;
 
+	private static final Log logger = LogFactory.getLog(SharedKeys.class);
+
 	private final LockBackends backends;
+
+	private final AtomicBoolean warned = new AtomicBoolean();
 
 	/** Recent keys of readers, if locks in CORRECTNESS are kept elsewhere. */
 	private final Set<String> keys = ConcurrentHashMap.newKeySet();
 
 	SharedKeys(LockBackends backends) {
 		this.backends = backends;
+	}
+
+	/** Check a request that is about to be sent. */
+	void admit(LockRequest request) {
+		check(request, request.key());
+		if (request.shared() && hasOtherStore() && !this.warned.getAndSet(true)) {
+			logger.warn(("Lock %s is shared, but locks in CORRECTNESS are in another store, where they do not exclude "
+					+ "readers. This instance refuses such a writer, and cannot see those of other instances. Set "
+					+ "lock.efficiency.backend and lock.correctness.backend to the same store, or make sure that every "
+					+ "writer of a shared key uses EFFICIENCY")
+				.formatted(request.description()));
+		}
 	}
 
 	void check(LockRequest request, String key) {
@@ -43,12 +62,18 @@ final class SharedKeys {
 					"it is shared, and the backend '" + backend.name() + "' has no shared locks",
 					"Set lock.efficiency.backend to 'redis' or 'jdbc', or in tests to 'memory'");
 		}
-		if (this.backends.transactions() != null || !backend.equals(this.backends.correctness())) {
+		if (hasOtherStore()) {
 			if (this.keys.size() >= MAX_KEYS) {
 				this.keys.clear();
 			}
 			this.keys.add(key);
 		}
+	}
+
+	private boolean hasOtherStore() {
+		LockBackend correctness = this.backends.correctness();
+		return this.backends.transactions() != null
+				|| (correctness != null && !correctness.equals(this.backends.efficiency()));
 	}
 
 }

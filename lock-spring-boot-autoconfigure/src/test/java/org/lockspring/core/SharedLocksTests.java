@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReadWriteLock;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
@@ -20,6 +21,8 @@ import org.lockspring.memory.MemoryLockBackend;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -127,6 +130,25 @@ class SharedLocksTests {
 			assertRefused(() -> split.acquireDetached(fenced), "exclude each other");
 			split.acquireDetached(fenced.withKey("stock")).close();
 		}
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void firstReaderWarnsOfWritersInAnotherStore(CapturedOutput output) {
+		this.template.acquireDetached(READ).close();
+		try (LockTemplate single = new LockTemplate(new LockBackends(this.store, null), SETTINGS, List.of())) {
+			single.acquireDetached(READ).close();
+		}
+		assertThat(output).doesNotContain("is shared");
+		try (LockTemplate split = new LockTemplate(new LockBackends(this.store, this.time.store()), SETTINGS,
+				List.of())) {
+			split.acquireDetached(READ).close();
+			split.acquireDetached(READ.withKey("stock")).close();
+		}
+		assertThat(output.getOut().lines().filter((line) -> line.contains("WARN") && line.contains("is shared")))
+			.singleElement()
+			.asString()
+			.contains("'prices'", "lock.correctness.backend");
 	}
 
 	@Test
