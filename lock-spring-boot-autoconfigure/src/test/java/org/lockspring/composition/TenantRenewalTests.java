@@ -159,6 +159,19 @@ class TenantRenewalTests {
 	}
 
 	@Test
+	void readersOfTwoTenantsKeepTheirOwnEntries() {
+		application(ThreadDataSources.traced(springRouter())).withPropertyValues("lock.hand-over.max-time=1m")
+			.run((context) -> {
+				LockTemplate locks = context.getBean(LockTemplate.class);
+				LockLease southern = locks.acquireDetached(REQUEST.withShared(true));
+				assertReached(context, REQUEST.withShared(true), this.north, "lock_entry");
+				assertThat(expiry(this.south, "lock_entry")).isPositive();
+				southern.release();
+				assertThat(expiry(this.south, "lock_entry")).isZero();
+			});
+	}
+
+	@Test
 	void unreachableEntryFailsTheCallBeforeItRuns() {
 		application(hidden()).run((context) -> {
 			LockTemplate locks = context.getBean(LockTemplate.class);
@@ -188,10 +201,14 @@ class TenantRenewalTests {
 			.run((context) -> assertReached(context, context.getBean("locks", DataSource.class), "lock_entry"));
 	}
 
-	/** Renew and release on a thread that has no tenant, as the timer does. */
 	private static void assertReached(BeanFactory context, DataSource database, String table) {
+		assertReached(context, REQUEST, database, table);
+	}
+
+	/** Renew and release on a thread that has no tenant, as the timer does. */
+	private static void assertReached(BeanFactory context, LockRequest request, DataSource database, String table) {
 		LockLease lease = ThreadDataSources.as("north",
-				() -> context.getBean(LockTemplate.class).acquireDetached(REQUEST));
+				() -> context.getBean(LockTemplate.class).acquireDetached(request));
 		long before = expiry(database, table);
 		assertThat(before).isPositive();
 		lease.extend(Duration.ofHours(12));
