@@ -33,4 +33,10 @@ record ReaderEntry(LockLines lines, Share share, LockLine.Caller reader) impleme
 		return this.share.entry().sessionNanos();
 	}
 
+	/** Hashes decide the order of timers, which a seeded simulation must reproduce. */
+	@Override
+	public int hashCode() {
+		return 31 * this.share.attempt().owner().hashCode() + Long.hashCode(this.reader.since());
+	}
+
 }

@@ -65,7 +65,7 @@ final class LockSimulation {
 	static Optional<String> run(long seed) {
 		// Writing a history takes time: only a run with a violation is repeated for it
 		return new LockSimulation(seed, new SimulationHistory(false)).run()
-			.flatMap((violation) -> new LockSimulation(seed, new SimulationHistory(true)).run());
+			.map((violation) -> new LockSimulation(seed, new SimulationHistory(true)).run().orElse(violation));
 	}
 
 	static String history(long seed) {

@@ -67,8 +67,8 @@ class LockSimulationTests {
 
 	@Test
 	void seedDeterminesTheRun() {
-		for (long seed = 1; seed <= 20; seed++) {
-			assertThat(LockSimulation.history(seed)).isEqualTo(LockSimulation.history(seed)).contains("Enter(call1)");
+		for (long seed = -20; seed <= 20; seed++) {
+			assertThat(LockSimulation.history(seed)).isEqualTo(LockSimulation.history(seed)).contains("Enter(call1");
 		}
 	}
 
