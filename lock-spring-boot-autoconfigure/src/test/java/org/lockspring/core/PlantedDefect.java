@@ -118,9 +118,6 @@ enum PlantedDefect {
 
 	WRITER_THAT_IS_GONE_HOLDS_READERS_BACK(LockLine.class, "if (end != null) {", "if (false) {"),
 
-	READER_IS_REFUSED_WITH_A_WRITER(LockLine.class, "boolean openToReaders = isHeldByReaders();",
-			"boolean openToReaders = false;"),
-
 	LOST_READER_KEEPS_ITS_SHARE(LockLine.class, "|| held.attempt().shared()) {", ") {"),
 
 	INNER_SECTION_RELEASES_THE_LOCK(HeldLease.class, "(count > 0) ? count + 1 : count", "count");

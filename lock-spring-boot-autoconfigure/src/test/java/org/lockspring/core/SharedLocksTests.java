@@ -3,8 +3,11 @@ package org.lockspring.core;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.function.Function;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,6 +19,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.memory.MemoryLockBackend;
 
@@ -37,7 +41,7 @@ class SharedLocksTests {
 
 	private static final LockRequest READ = WRITE.withShared(true);
 
-	private final VirtualTime time = new VirtualTime();
+	private final LockstepTime time = new LockstepTime();
 
 	private final MemoryLockBackend store = this.time.store();
 
@@ -58,6 +62,20 @@ class SharedLocksTests {
 			.withMessageContaining("held by readers");
 		renewed.close();
 		assertThat(this.other.isLocked("prices")).isFalse();
+	}
+
+	@Test
+	void readerBehindAWriterThatTriesOnceIsNotRefusedWithIt() throws Exception {
+		this.other.acquireDetached(READ);
+		CompletableFuture<Void> network = new CompletableFuture<>();
+		Function<Object[], Future<?>> late = (attempt) -> network
+			.thenCompose((arrived) -> this.store.acquire((LockAttempt) attempt[0]));
+		LockTemplate locks = this.time.template(storeWith("acquire", late), SETTINGS);
+		Future<Optional<String>> writer = this.time.start(() -> locks.tryExecute(WRITE, (lease) -> "written"));
+		Future<Optional<String>> reader = this.time.start(() -> locks.tryExecute(READ, (lease) -> "read"));
+		network.complete(null);
+		assertThat(writer.get()).isEmpty();
+		assertThat(reader.get()).contains("read");
 	}
 
 	@Test
@@ -153,10 +171,7 @@ class SharedLocksTests {
 
 	@Test
 	void storeWithoutSharedLocksStopsTheApplication() {
-		LockBackend plain = (LockBackend) Proxy.newProxyInstance(getClass().getClassLoader(),
-				new Class<?>[] { LockBackend.class },
-				(proxy, method, arguments) -> method.getName().equals("supportsSharedLocks") ? false
-						: method.invoke(this.store, arguments));
+		LockBackend plain = storeWith("supportsSharedLocks", (arguments) -> false);
 		new ApplicationContextRunner()
 			.withConfiguration(
 					AutoConfigurations.of(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class))
@@ -165,6 +180,12 @@ class SharedLocksTests {
 			.withBean(Orders.class)
 			.run((context) -> assertThat(context).getFailure()
 				.hasMessageContainingAll("Orders#place", "no shared locks", "'redis' or 'jdbc'"));
+	}
+
+	private LockBackend storeWith(String name, Function<Object[], ?> replacement) {
+		return (LockBackend) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { LockBackend.class },
+				(proxy, method, arguments) -> method.getName().equals(name) ? replacement.apply(arguments)
+						: method.invoke(this.store, arguments));
 	}
 
 	private static Object assertRefused(Runnable call, String reason) {
