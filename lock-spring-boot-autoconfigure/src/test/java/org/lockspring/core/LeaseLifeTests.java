@@ -44,7 +44,6 @@ class LeaseLifeTests {
 
 	private static final Duration LONG = Duration.ofSeconds(60);
 
-	/** On the real clock, a lease with this ttl survives a stall of two seconds. */
 	private static final Duration TTL = Duration.ofMillis(3600);
 
 	/** The ttl without the allowance for the store's clock: one percent and 2 ms. */
@@ -91,7 +90,9 @@ class LeaseLifeTests {
 	@Test
 	void realTimerRenewsOneLeaseAndExpiresAnother() {
 		useRealTime(new SimpleAsyncTaskExecutor("lock-renewal-"));
-		try (LockLease kept = this.template.acquire(renewed("kept"));
+		// Is renewed after five seconds, and survives a stall of nine
+		LockRequest lasting = renewed("kept").withTtl(Duration.ofSeconds(15));
+		try (LockLease kept = this.template.acquire(lasting);
 				LockLease expired = this.template.acquire(brief("expired").withAutoRenew(false))) {
 			// Asking a lease whether it is valid would reveal its end without the timer
 			await().until(() -> !this.losses.isEmpty() && !this.backend.renewals.isEmpty());
