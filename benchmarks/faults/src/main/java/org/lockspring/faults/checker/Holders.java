@@ -8,6 +8,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.faults.history.History;
 import org.lockspring.faults.history.History.Holding;
+import org.lockspring.faults.workload.Readers;
 
 /**
  * Checks who held a lock when.
@@ -66,14 +67,23 @@ public final class Holders {
 		return violations;
 	}
 
+	/** Readers may overlap each other, but no writer. */
 	private static void overlaps(List<Holding> holdings, Overlap found) {
 		@Nullable Holding longest = null;
+		@Nullable Holding longestWriter = null;
 		for (Holding holding : sorted(holdings)) {
-			if (longest != null && holding.granted() < longest.left()) {
-				found.add(longest, holding);
+			boolean reader = holding.operation().workload().equals(Readers.NAME);
+			Holding rival = reader ? longestWriter : longest;
+			if (rival != null && holding.granted() < rival.left()) {
+				found.add(rival, holding);
 			}
-			longest = (longest == null || holding.left() > longest.left()) ? holding : longest;
+			longest = lastToLeave(longest, holding);
+			longestWriter = reader ? longestWriter : lastToLeave(longestWriter, holding);
 		}
+	}
+
+	private static Holding lastToLeave(@Nullable Holding one, Holding other) {
+		return (one == null || other.left() > one.left()) ? other : one;
 	}
 
 	private static List<Holding> sorted(List<Holding> holdings) {

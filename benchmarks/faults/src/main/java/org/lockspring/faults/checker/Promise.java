@@ -34,7 +34,10 @@ public enum Promise {
 	/** What succeeded is written, and what failed is not. */
 	OUTCOMES_TRUE(Writes::outcomesTrue),
 
-	/** No two leases of a key are valid at the same time, as their holders see it. */
+	/**
+	 * No two leases of a key are valid at the same time, as their holders see it, unless
+	 * both are shared.
+	 */
 	ONE_VALID_HOLDER(Holders::oneValid),
 
 	/** A job with a shortest hold does not run again within it. */

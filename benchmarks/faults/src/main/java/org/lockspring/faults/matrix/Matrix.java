@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 import org.lockspring.faults.checker.Promise;
 import org.lockspring.faults.workload.Guard;
@@ -58,6 +59,8 @@ public final class Matrix {
 			case TRANSACTION -> Assignment.IN_TRANSACTIONS;
 			case TRANSACTION_MARIADB, TRANSACTION_MYSQL -> Assignment.AFTER_DEADLOCKS;
 			case TRANSACTION_H2 -> Assignment.WITHOUT_SAVEPOINTS;
+			case REDIS, REDIS_MYSQL, JDBC ->
+				Stream.concat(Assignment.ALL.stream(), Assignment.SHARED.stream()).toList();
 			default -> Assignment.ALL;
 		};
 	}
@@ -90,32 +93,34 @@ public final class Matrix {
 						"the method runs although the row of its lock was busy"),
 				inTransaction("other-transaction", "control-other-transaction", Nemesis.CONNECTIONS_KILLED,
 						"the lock is in another transaction than the writes"),
-				control(Backend.TRANSACTION_MARIADB, "requires-new", "correctness", Guard.NONE, "retries",
+				control(Backend.TRANSACTION_MARIADB, "requires-new", "correctness", Guard.NONE, List.of("retries"),
 						Nemesis.CONNECTIONS_KILLED, Promise.NO_LOST_UPDATE,
 						"a REQUIRES_NEW method writes under a lock that the outer transaction holds"),
 				control("release-by-del", "control-del", Guard.NONE, "counter", Nemesis.WORKER_STALL,
 						Promise.ONE_VALID_HOLDER, "a late holder deletes the lock of the next one"),
 				control("late-leader", "control-late-leader", Guard.NONE, "leader", Nemesis.STORE_PAUSE,
 						Promise.ONE_VALID_HOLDER, "the leader is notified only after its ttl"),
+				control(Backend.REDIS, "readers-other-key", "control-other-key", Guard.NONE, Assignment.SHARED,
+						Nemesis.WORKER_STALL, Promise.ONE_VALID_HOLDER, "readers lock another key than writers"),
 				control("plain-incr", "control-incr", Guard.NONE, "tickets", Nemesis.STORE_EMPTY, Promise.TOKENS_UNIQUE,
 						"INCR in a store that forgets"));
 	}
 
 	private static Cell control(String mistake, String locking, Guard guard, String workload, Nemesis nemesis,
 			Promise broken, String reason) {
-		return control(Backend.REDIS, mistake, locking, guard, workload, nemesis, broken, reason);
+		return control(Backend.REDIS, mistake, locking, guard, List.of(workload), nemesis, broken, reason);
 	}
 
 	private static Cell inTransaction(String mistake, String locking, Nemesis nemesis, String reason) {
-		return control(Backend.TRANSACTION, mistake, locking, Guard.NONE, "counter", nemesis, Promise.NO_LOST_UPDATE,
-				reason);
+		return control(Backend.TRANSACTION, mistake, locking, Guard.NONE, List.of("counter"), nemesis,
+				Promise.NO_LOST_UPDATE, reason);
 	}
 
-	private static Cell control(Backend backend, String mistake, String locking, Guard guard, String workload,
+	private static Cell control(Backend backend, String mistake, String locking, Guard guard, List<String> workloads,
 			Nemesis nemesis, Promise broken, String reason) {
 		String name = "control/" + mistake;
 		return new Cell(name, Kind.CONTROL, backend, nemesis,
-				new Assignment(name, locking, guard, Pace.SLOW, List.of(workload)), Set.of(broken), reason);
+				new Assignment(name, locking, guard, Pace.SLOW, workloads), Set.of(broken), reason);
 	}
 
 }

@@ -64,10 +64,11 @@ final class JdbcStore implements Store {
 		this.resources.killConnections();
 	}
 
+	/** The rows of readers and of waiting writers have hashed names, without the run. */
 	@Override
 	public List<String> entries(String run) {
 		return this.resources.jdbc().queryForList("""
-				SELECT name FROM lock_entry WHERE strpos(name, ?) > 0
+				SELECT name FROM lock_entry WHERE (strpos(name, ?) > 0 OR name ~ ':(reader|writer):[{]')
 				AND expires_at > extract(epoch FROM clock_timestamp()) * 1000000""", String.class, run + "/");
 	}
 

@@ -16,13 +16,16 @@ import org.lockspring.faults.workload.Pace;
  */
 public record Assignment(String run, String locking, Guard guard, Pace pace, List<String> workloads) {
 
-	/** All of them. */
+	/** Those that every store with leases can serve. */
 	public static final List<String> ALL = List.of("counter", "transfers", "register", "tickets", "job", "requests",
 			"retries", "savepoints", "lookups", "journal", "leader", "once", "calls", "reactive", "documents");
 
+	/** Those that need shared locks. */
+	public static final List<String> SHARED = List.of("readers", "writers");
+
 	/**
-	 * Of those, what the transaction that has the locks can do. It keeps no lock after
-	 * its end, and a rollback that it does not know of ends them.
+	 * Of all, what the transaction that has the locks can do. It keeps no lock after its
+	 * end, and a rollback that it does not know of ends them.
 	 */
 	public static final List<String> IN_TRANSACTIONS = List.of("counter", "transfers", "register", "tickets",
 			"requests", "savepoints", "lookups", "journal", "once");

@@ -39,6 +39,15 @@ public class CorrectnessLocking implements Locking {
 		body.run(new LockedByAnnotation());
 	}
 
+	// An annotation would fail the startup on stores without shared locks
+	@Override
+	public void share(String key, Body body) throws Exception {
+		this.template.execute(LockRequest.of(key).withMode(LockMode.EFFICIENCY).withShared(true), (lease) -> {
+			body.run(new LockedByAnnotation());
+			return true;
+		});
+	}
+
 	@Override
 	public boolean lead(String key, Body body) throws Exception {
 		return this.elections.computeIfAbsent(key, this::join).<Boolean, Exception>executeInterruptibly((lease) -> {

@@ -26,6 +26,16 @@ public interface Locking {
 	void runOnce(String key, Body body) throws Exception;
 
 	/**
+	 * Run a body under a shared lock, beside other readers.
+	 * @param key what to lock
+	 * @param body what to run
+	 * @throws Exception if the lock was not acquired, or as the body throws
+	 */
+	default void share(String key, Body body) throws Exception {
+		throw new UnsupportedOperationException("There are no shared locks");
+	}
+
+	/**
 	 * Run a body if this worker leads.
 	 * @param key the name of the election
 	 * @param body what to run; interrupted when the worker does not lead any longer

@@ -39,6 +39,25 @@ class HoldersTests {
 	}
 
 	@Test
+	void readersMayOverlap() {
+		Histories history = new Histories().held("a", "readers", 0, 1, 10, null)
+			.held("b", "readers", 0, 2, 20, null)
+			.held("c", "writers", 0, 20, 30, 1L);
+		assertThat(Promise.ONE_VALID_HOLDER.violations(history.build())).isEmpty();
+		assertThat(Holders.duplicates(history.build())).isZero();
+	}
+
+	@Test
+	void writerBesideAReaderIsFoundWhicheverCameFirst() {
+		Histories history = new Histories().held("a", "readers", 0, 1, 100, null)
+			.held("b", "writers", 0, 10, 30, 1L)
+			.held("c", "readers", 0, 20, 25, null);
+		assertThat(Promise.ONE_VALID_HOLDER.violations(history.build())).satisfiesExactly(
+				(first) -> assertThat(first).contains("held by a, and b got it"),
+				(second) -> assertThat(second).contains("held by b, and c got it"));
+	}
+
+	@Test
 	void jobRunsAgainOnlyAfterItsShortestHold() {
 		Histories history = new Histories().held("a", "job", 0, 1, 10, 1L).held("b", "job", 500, 593, 610, 2L);
 		assertThat(Promise.MIN_HOLD.violations(history.build())).isEmpty();
