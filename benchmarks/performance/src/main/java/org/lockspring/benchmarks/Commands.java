@@ -1,6 +1,5 @@
 package org.lockspring.benchmarks;
 
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -25,7 +24,7 @@ final class Commands implements Workload {
 
 	@Override
 	public void run(Session session) throws Exception {
-		for (Contestants kind : session.among(List.of(Contestants.values()))) {
+		for (Contestants kind : session.among(Contestants.exclusive())) {
 			CommandCount expected = OURS.get(kind);
 			CommandCount count = CommandCount.of(kind, session.redis());
 			if (expected != null && !count.hasCommandsOf(expected)) {

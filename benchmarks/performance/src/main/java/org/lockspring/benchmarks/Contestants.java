@@ -42,7 +42,11 @@ public enum Contestants {
 
 	REDISSON_FENCED("Redisson RFencedLock", true, (port, ttl) -> new Redisson(port, ttl, true)),
 
-	LOCK4J("lock4j", true, (port, ttl) -> new Lock4j(port, ttl));
+	LOCK4J("lock4j", true, (port, ttl) -> new Lock4j(port, ttl)),
+
+	SHARED("shared, template", true, OurLocks::shared),
+
+	REDISSON_READ("Redisson RReadWriteLock, read", true, Redisson::reader);
 
 	/** Longer than any benchmark holds a lock. */
 	static final Duration TTL = Duration.ofSeconds(30);
@@ -51,6 +55,8 @@ public enum Contestants {
 
 	static final List<Contestants> COMPETITORS = List.of(SHEDLOCK, REGISTRY_SPIN, REGISTRY_PUB_SUB, REDISSON,
 			REDISSON_FENCED, LOCK4J);
+
+	static final List<Contestants> READERS = List.of(SHARED, REDISSON_READ);
 
 	private final String title;
 
@@ -78,7 +84,16 @@ public enum Contestants {
 
 	boolean isOurs() {
 		return this == EFFICIENCY || this == EFFICIENCY_ANNOTATION || this == CORRECTNESS
-				|| this == CORRECTNESS_ANNOTATION;
+				|| this == CORRECTNESS_ANNOTATION || this == SHARED;
+	}
+
+	boolean isShared() {
+		return READERS.contains(this);
+	}
+
+	/** Return those that admit one holder at a time. */
+	static List<Contestants> exclusive() {
+		return Arrays.stream(values()).filter((contestant) -> !contestant.isShared()).toList();
 	}
 
 	/**
@@ -86,7 +101,7 @@ public enum Contestants {
 	 * nothing to waiting.
 	 */
 	static List<Contestants> waiting() {
-		return Arrays.stream(values())
+		return exclusive().stream()
 			.filter((contestant) -> contestant.waits && contestant != EFFICIENCY_ANNOTATION
 					&& contestant != CORRECTNESS_ANNOTATION)
 			.toList();

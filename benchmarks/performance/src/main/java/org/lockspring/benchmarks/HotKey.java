@@ -31,14 +31,26 @@ final class HotKey implements Workload {
 
 	private final int threads;
 
+	private final boolean shared;
+
 	HotKey(String id, int jvms, int threads) {
+		this(id, jvms, threads, false);
+	}
+
+	private HotKey(String id, int jvms, int threads, boolean shared) {
 		this.id = id;
 		this.jvms = jvms;
 		this.threads = threads;
+		this.shared = shared;
+	}
+
+	/** All threads want the shared lock, and there is no writer. */
+	static HotKey readers(int jvms, int threads) {
+		return new HotKey("readers-%dx%d".formatted(jvms, threads), jvms, threads, true);
 	}
 
 	static List<Workload> all() {
-		return List.of(new HotKey("hot-1x16", 1, 16), new HotKey("hot-4x4", 4, 4));
+		return List.of(new HotKey("hot-1x16", 1, 16), new HotKey("hot-4x4", 4, 4), readers(1, 16), readers(4, 4));
 	}
 
 	@Override
@@ -48,7 +60,7 @@ final class HotKey implements Workload {
 
 	@Override
 	public String title() {
-		return "One hot key, %d x %d threads".formatted(this.jvms, this.threads);
+		return "One hot key, %d x %d %s".formatted(this.jvms, this.threads, this.shared ? "readers" : "threads");
 	}
 
 	@Override
@@ -58,8 +70,9 @@ final class HotKey implements Workload {
 
 	@Override
 	public void run(Session session) throws Exception {
-		for (int round = 0; round < (session.smoke() ? 1 : 2); round++) {
-			for (Contestants contestant : session.among(Contestants.waiting())) {
+		int rounds = session.smoke() ? 1 : Integer.getInteger("benchmarks.hot.rounds", 2);
+		for (int round = 0; round < rounds; round++) {
+			for (Contestants contestant : session.among(this.shared ? Contestants.READERS : Contestants.waiting())) {
 				session.redis().flush();
 				compete(session, contestant);
 			}

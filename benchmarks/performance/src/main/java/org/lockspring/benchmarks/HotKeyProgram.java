@@ -19,13 +19,16 @@ final class HotKeyProgram {
 
 	private final SharedNumbers shared;
 
+	private final boolean readers;
+
 	private volatile long from;
 
 	private volatile long until;
 
-	private HotKeyProgram(Contestant contestant, SharedNumbers shared) {
+	private HotKeyProgram(Contestant contestant, SharedNumbers shared, boolean readers) {
 		this.contestant = contestant;
 		this.shared = shared;
+		this.readers = readers;
 	}
 
 	/**
@@ -35,10 +38,11 @@ final class HotKeyProgram {
 	 */
 	public static void main(String[] args) throws InterruptedException {
 		int port = Integer.parseInt(args[1]);
-		try (Contestant contestant = Contestants.valueOf(args[0]).start(port, Contestants.TTL)) {
+		Contestants kind = Contestants.valueOf(args[0]);
+		try (Contestant contestant = kind.start(port, Contestants.TTL)) {
 			Check.locks(contestant, port);
 			Warmup.run(contestant);
-			HotKeyProgram program = new HotKeyProgram(contestant, new SharedNumbers(Path.of(args[3])));
+			HotKeyProgram program = new HotKeyProgram(contestant, new SharedNumbers(Path.of(args[3])), kind.isShared());
 			Jvm.tell("ready");
 			Jvm.awaitInput();
 			program.from = System.nanoTime() + Long.parseLong(args[4]) * 1_000_000;
@@ -77,7 +81,7 @@ final class HotKeyProgram {
 		while (System.nanoTime() - this.until < 0) {
 			long asked = System.nanoTime();
 			this.contestant.locked(KEY, () -> {
-				Contestant.require(this.shared.add(INSIDE, 1) == 1, "two threads are inside");
+				Contestant.require(this.shared.add(INSIDE, 1) == 1 || this.readers, "two threads are inside");
 				long entered = System.nanoTime();
 				if (entered - this.from >= 0 && entered - this.until < 0) {
 					waits.add(entered - asked);

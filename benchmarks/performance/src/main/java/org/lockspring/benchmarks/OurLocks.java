@@ -2,6 +2,7 @@ package org.lockspring.benchmarks;
 
 import java.time.Duration;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -25,9 +26,17 @@ final class OurLocks implements Contestant {
 	}
 
 	static OurLocks template(int port, Duration ttl, LockMode mode) {
+		return template(port, ttl, (key) -> LockRequest.of(key).withMode(mode));
+	}
+
+	static OurLocks shared(int port, Duration ttl) {
+		return template(port, ttl, (key) -> LockRequest.of(key).withMode(LockMode.EFFICIENCY).withShared(true));
+	}
+
+	private static OurLocks template(int port, Duration ttl, Function<String, LockRequest> request) {
 		ConfigurableApplicationContext context = start(port, ttl);
 		LockTemplate template = context.getBean(LockTemplate.class);
-		return new OurLocks(context, (key, body) -> template.execute(LockRequest.of(key).withMode(mode), (lease) -> {
+		return new OurLocks(context, (key, body) -> template.execute(request.apply(key), (lease) -> {
 			body.run();
 			return null;
 		}));

@@ -1,7 +1,5 @@
 package org.lockspring.benchmarks;
 
-import java.util.List;
-
 /**
  * What a pair of acquisition and release costs in time of processors: with many threads,
  * that is what limits their number. Hardly depends on who else uses the machine.
@@ -25,7 +23,7 @@ final class Processor implements Workload {
 	@Override
 	public void run(Session session) {
 		int pairs = session.smoke() ? 500 : 12_000;
-		for (Contestants contestant : session.among(List.of(Contestants.values()))) {
+		for (Contestants contestant : session.among(Contestants.exclusive())) {
 			session.redis().flush();
 			measure(session, contestant, pairs);
 		}

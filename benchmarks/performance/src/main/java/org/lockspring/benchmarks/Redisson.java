@@ -2,6 +2,7 @@ package org.lockspring.benchmarks;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.LongConsumer;
 
 import org.redisson.api.RFencedLock;
@@ -20,12 +21,23 @@ final class Redisson implements Contestant {
 
 	private final boolean fenced;
 
+	private final BiFunction<RedissonClient, String, RLock> locks;
+
 	Redisson(int port, Duration ttl, boolean fenced) {
+		this(port, ttl, fenced, RedissonClient::getLock);
+	}
+
+	private Redisson(int port, Duration ttl, boolean fenced, BiFunction<RedissonClient, String, RLock> locks) {
 		Config config = new Config();
 		config.useSingleServer().setAddress("redis://127.0.0.1:" + port);
 		this.client = org.redisson.Redisson.create(config);
 		this.ttl = ttl.toMillis();
 		this.fenced = fenced;
+		this.locks = locks;
+	}
+
+	static Redisson reader(int port, Duration ttl) {
+		return new Redisson(port, ttl, false, (client, key) -> client.getReadWriteLock(key).readLock());
 	}
 
 	@Override
@@ -35,7 +47,7 @@ final class Redisson implements Contestant {
 			fenced(key, (token) -> body.run());
 			return;
 		}
-		RLock lock = this.client.getLock(key);
+		RLock lock = this.locks.apply(this.client, key);
 		try {
 			Contestant.require(lock.tryLock(wait, this.ttl, TimeUnit.MILLISECONDS), "busy");
 		}

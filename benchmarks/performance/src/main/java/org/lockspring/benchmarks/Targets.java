@@ -28,6 +28,7 @@ final class Targets {
 		Targets targets = new Targets();
 		targets.uncontended();
 		targets.hotKey();
+		targets.readers();
 		targets.waiting();
 		targets.otherStores();
 		targets.wholeJob();
@@ -77,6 +78,13 @@ final class Targets {
 					ratio("hot-4x4", HotKey.PAIRS, ours, Contestants.COMPETITORS));
 			atLeast("hot-4x4", ours.name() + ", smallest share", 15, " % for each JVM",
 					(results) -> results.median("hot-4x4", ours.title(), HotKey.SHARE));
+		}
+	}
+
+	private void readers() {
+		for (String workload : List.of("readers-1x16", "readers-4x4")) {
+			atLeast(workload, "shared", 2, " x Redisson RReadWriteLock",
+					ratio(workload, HotKey.PAIRS, Contestants.SHARED, List.of(Contestants.REDISSON_READ)));
 		}
 	}
 

@@ -65,7 +65,7 @@ final class Uncontended implements Workload {
 	}
 
 	private List<Contestants> contestants() {
-		List<Contestants> all = new ArrayList<>(List.of(Contestants.values()));
+		List<Contestants> all = new ArrayList<>(Contestants.exclusive());
 		if (this.virtual) {
 			// Its requests block threads of the common pool, which refuses that many
 			all.remove(Contestants.LOCK4J);
