@@ -7,10 +7,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
 
 import com.mongodb.MongoException;
+import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,8 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.HeldLocks;
+import org.lockspring.core.LeaseEvent;
+import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
@@ -62,15 +65,11 @@ class MongoFailoverTests {
 
 	private final List<MongoServer> members = MongoServer.startReplicaSet(3);
 
-	private final String uri = this.members.stream()
-		.map(MongoServer::address)
-		.collect(Collectors.joining(",", "mongodb://", "/test?replicaSet=rs"));
-
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(LockMongoAutoConfiguration.class, TransactionAutoConfiguration.class,
 				LockAutoConfiguration.class, LockFencingAutoConfiguration.class))
 		.withPropertyValues(LongTtl.PROPERTY, "lock.fencing.mongodb.enabled=true", "lock.wait-time=1m")
-		.withBean(MongoDatabaseFactory.class, () -> new SimpleMongoClientDatabaseFactory(this.uri))
+		.withBean(MongoDatabaseFactory.class, () -> new SimpleMongoClientDatabaseFactory(MongoServer.uri(this.members)))
 		.withUserConfiguration(LockMongoAutoConfigurationTests.MongoTransactions.class);
 
 	private final AtomicBoolean running = new AtomicBoolean(true);
@@ -85,6 +84,32 @@ class MongoFailoverTests {
 	void locksAndFencedWritesSurviveTheLossOfThePrimary() {
 		this.runner
 			.run((first) -> this.runner.run((second) -> failOver(new Application(first), new Application(second))));
+	}
+
+	@Test
+	void renewalThatFindsNoPrimaryIsRepeatedAfterTheElection() {
+		List<LeaseEvent> events = new CopyOnWriteArrayList<>();
+		LeaseParticipant observer = new LeaseParticipant() {
+			@Override
+			public Consumer<LeaseEvent> observe(LockRequest request, String backend) {
+				return events::add;
+			}
+		};
+		this.runner.withBean(LeaseParticipant.class, () -> observer).run((first) -> this.runner.run((second) -> {
+			MongoServer primary = MongoServer.primary(this.members);
+			List<MongoServer> others = this.members.stream().filter((member) -> !member.equals(primary)).toList();
+			Duration ttl = Duration.ofMinutes(1);
+			try (LockLease lease = first.getBean(LockTemplate.class).acquireDetached(request("held").withTtl(ttl))) {
+				others.forEach((member) -> member.admin(new Document("replSetFreeze", 600)));
+				primary.kill();
+				await().atMost(ttl).until(() -> events.contains(LeaseEvent.NOT_RENEWED));
+				others.forEach((member) -> member.admin(new Document("replSetFreeze", 0)));
+				await().atMost(ttl)
+					.until(() -> events.lastIndexOf(LeaseEvent.RENEWED) > events.indexOf(LeaseEvent.NOT_RENEWED));
+				assertThat(lease.isValid()).isTrue();
+				assertThat(second.getBean(LockTemplate.class).isLocked("held")).isTrue();
+			}
+		}));
 	}
 
 	private void failOver(Application first, Application second) {
@@ -124,7 +149,7 @@ class MongoFailoverTests {
 	}
 
 	private void killPrimaryInsideATransaction(Application application) {
-		MongoServer primary = this.members.stream().filter(MongoServer::isPrimary).findFirst().orElseThrow();
+		MongoServer primary = MongoServer.primary(this.members);
 		AtomicBoolean killed = new AtomicBoolean();
 		assertThatException().isThrownBy(() -> application.locks().execute(request("aborted"), (lease) -> {
 			application.transaction(() -> {

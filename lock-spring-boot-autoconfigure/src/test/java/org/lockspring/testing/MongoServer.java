@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 import com.mongodb.MongoException;
 import com.mongodb.client.MongoClient;
@@ -88,6 +89,17 @@ public final class MongoServer implements AutoCloseable {
 			.append("settings", Document.parse("{ electionTimeoutMillis: 3000, heartbeatIntervalMillis: 500 }"))));
 		first.await(() -> servers.stream().anyMatch(MongoServer::isPrimary));
 		return servers;
+	}
+
+	/** Return the connection string of the database {@code test} in a replica set. */
+	public static String uri(List<MongoServer> members) {
+		return members.stream()
+			.map(MongoServer::address)
+			.collect(Collectors.joining(",", "mongodb://", "/test?replicaSet=rs"));
+	}
+
+	public static MongoServer primary(List<MongoServer> members) {
+		return members.stream().filter(MongoServer::isPrimary).findFirst().orElseThrow();
 	}
 
 	public int port() {

@@ -1,0 +1,72 @@
+package org.lockspring.mongodb;
+
+import java.time.Duration;
+import java.util.List;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.lockspring.LockBackendContract;
+import org.lockspring.LockMode;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.testing.Entries;
+import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.MongoServer;
+import org.lockspring.testing.UsesServer;
+
+import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** The contract on a replica set of three, whose primary was killed under a lock. */
+@Tag("slow")
+@UsesServer("mongodb")
+class MongoFailoverContractTests extends LockBackendContract {
+
+	private static List<MongoServer> members;
+
+	private static SimpleMongoClientDatabaseFactory database;
+
+	private static LockBackend backend;
+
+	private static LockEntry survivor;
+
+	@BeforeAll
+	static void failOver() {
+		members = MongoServer.startReplicaSet(3);
+		database = new SimpleMongoClientDatabaseFactory(MongoServer.uri(members));
+		backend = new MongoLockBackend(database, Duration.ofDays(7), Duration.ofMinutes(1));
+		survivor = Entries.granted(backend, attemptOf("first"));
+		MongoServer.primary(members).kill();
+		// Waits for the election, which would otherwise outlast a short ttl
+		Entries.renew(survivor, LongTtl.VALUE);
+	}
+
+	@AfterAll
+	static void stop() throws Exception {
+		database.destroy();
+		members.forEach(MongoServer::close);
+	}
+
+	@Override
+	protected LockBackend backend() {
+		return backend;
+	}
+
+	@Test
+	void newPrimaryKnowsTheLockAndItsToken() {
+		assertThat(Entries.acquire(backend, attemptOf("second"))).isInstanceOf(Acquisition.Busy.class);
+		assertThat(survivor.release().toCompletableFuture().join()).isEqualTo(Ownership.HELD);
+		assertThat(Entries.granted(backend, attemptOf("third")).fencingToken()).isGreaterThan(survivor.fencingToken());
+	}
+
+	private static LockAttempt attemptOf(String owner) {
+		return new LockAttempt("shop:{survivor}", owner, LockMode.CORRECTNESS, LongTtl.VALUE, "'survivor'");
+	}
+
+}
