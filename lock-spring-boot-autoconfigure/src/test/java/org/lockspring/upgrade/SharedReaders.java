@@ -25,8 +25,10 @@ class SharedReaders {
 
 	@GetMapping("/shared/acquire")
 	public String acquire(String key) {
-		this.leases.add(this.locks.acquireDetached(
-				LockRequest.of(key).withShared(true).withTtl(Duration.ofHours(1)).withWaitTime(Duration.ZERO)));
+		// With equal ttls, two readers could be one to the store
+		Duration ttl = Duration.ofHours(1L + this.leases.size());
+		this.leases.add(this.locks
+			.acquireDetached(LockRequest.of(key).withShared(true).withTtl(ttl).withWaitTime(Duration.ZERO)));
 		return "shared";
 	}
 
