@@ -62,7 +62,7 @@ abstract class ShortContract extends DatabaseFixture {
 			Callers.soon().until(() -> join(backend.acquire(second)) instanceof Acquisition.Granted);
 			assertThat(busy(backend, name).owner()).isEqualTo("second");
 			LockEntry holder = granted(backend.acquire(second));
-			assertThat(holder.fencingToken()).isGreaterThan(expired.fencingToken());
+			assertThat(holder.fencingToken().value()).isGreaterThan(expired.fencingToken().value());
 			assertThat(join(expired.renew(LongTtl.VALUE))).isEqualTo(Ownership.TAKEN);
 			assertThat(join(holder.renew(LongTtl.VALUE))).isEqualTo(Ownership.HELD);
 			assertThat(join(holder.release())).isEqualTo(Ownership.HELD);

@@ -62,7 +62,8 @@ class MongoFailoverContractTests extends LockBackendContract {
 	void newPrimaryKnowsTheLockAndItsToken() {
 		assertThat(Entries.acquire(backend, attemptOf("second"))).isInstanceOf(Acquisition.Busy.class);
 		assertThat(survivor.release().toCompletableFuture().join()).isEqualTo(Ownership.HELD);
-		assertThat(Entries.granted(backend, attemptOf("third")).fencingToken()).isGreaterThan(survivor.fencingToken());
+		assertThat(Entries.granted(backend, attemptOf("third")).fencingToken().value())
+			.isGreaterThan(survivor.fencingToken().value());
 	}
 
 	private static LockAttempt attemptOf(String owner) {

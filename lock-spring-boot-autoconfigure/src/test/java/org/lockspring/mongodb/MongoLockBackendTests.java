@@ -82,7 +82,7 @@ class MongoLockBackendTests {
 		LockEntry first = Entries.granted(this.backend, attempt());
 		assertThat(first.isTransferable()).isTrue();
 		LockEntry second = Entries.granted(this.backend.handOver(first, attempt()).toCompletableFuture().join());
-		assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
+		assertThat(second.fencingToken().value()).isGreaterThan(first.fencingToken().value());
 		assertThat(this.backend.handOver(first, attempt()).toCompletableFuture().join())
 			.isInstanceOf(Acquisition.Busy.class);
 	}
@@ -110,10 +110,11 @@ class MongoLockBackendTests {
 			await().until(() -> documents(stepped).countDocuments() == 0);
 			clock.step(Duration.ofMinutes(-1));
 			LockEntry second = Entries.granted(forgetful, attempt());
-			assertThat(second.fencingToken()).isGreaterThan(first.fencingToken());
+			assertThat(second.fencingToken().value()).isGreaterThan(first.fencingToken().value());
 			release(second);
 			clock.step(Duration.ofMinutes(-2));
-			assertThat(Entries.granted(forgetful, attempt()).fencingToken()).isGreaterThan(second.fencingToken());
+			assertThat(Entries.granted(forgetful, attempt()).fencingToken().value())
+				.isGreaterThan(second.fencingToken().value());
 		}
 	}
 
@@ -123,7 +124,8 @@ class MongoLockBackendTests {
 			LockBackend standalone = new MongoLockBackend(server.newDatabase(), LONG, LONG);
 			LockEntry first = Entries.granted(standalone, attempt());
 			release(first);
-			assertThat(Entries.granted(standalone, attempt()).fencingToken()).isGreaterThan(first.fencingToken());
+			assertThat(Entries.granted(standalone, attempt()).fencingToken().value())
+				.isGreaterThan(first.fencingToken().value());
 			assertThat(standalone.assumptions(LockMode.CORRECTNESS)).last()
 				.extracting(Assumption::finding, Assumption::evidence)
 				.containsExactly(Assumption.Finding.UNCHECKED, "a standalone server");
