@@ -39,6 +39,8 @@ final class Recovery {
 			return Optional.of("No lock for '%s' after the faults".formatted(workload));
 		}
 		return history.of(workload)
+			// Implied by the next filter, which scans the whole history for each attempt
+			.filter((attempt) -> attempt.start() - history.healed() >= history.recovery().toNanos())
 			.filter((attempt) -> endedBefore(attempt, granted.getAsLong())
 					&& attempt.start() - free(history, attempt) >= history.recovery().toNanos())
 			.findFirst()
