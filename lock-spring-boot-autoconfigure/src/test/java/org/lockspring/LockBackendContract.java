@@ -209,6 +209,39 @@ public abstract class LockBackendContract extends SharedLockContract {
 	}
 
 	@Test
+	void noTokenOfAnEntryIsIssuedAgain() {
+		int asked = backend().supportsTokenBatches() ? 50 : 1;
+		long last = 0;
+		for (int i = 0; i < 4; i++) {
+			LockAttempt one = attempt(LockMode.CORRECTNESS, LONG);
+			LockAttempt attempt = new LockAttempt(one.name(), one.owner(), one.mode(), LONG, one.description(), false,
+					asked);
+			LockEntry entry = acquire(attempt);
+			assertThat(entry.tokens()).isBetween(1, asked);
+			assertThat(entry.fencingToken().value()).isGreaterThan(last);
+			assertThat(acquire(attempt).fencingToken()).isEqualTo(entry.fencingToken());
+			assertStillHeld(entry);
+			assertThat(release(entry)).isEqualTo(Ownership.HELD);
+			last = entry.fencingToken().value() + entry.tokens() - 1;
+			if (i == 0 && asked > 1) {
+				// A store's clock would hide a counter that stays behind
+				last += Duration.ofDays(1).toNanos() / 1000;
+				last = tryToRaise(one.name(), last) ? last : 0;
+			}
+		}
+	}
+
+	private boolean tryToRaise(String name, long token) {
+		try {
+			backend().raiseToken(name, token).toCompletableFuture().join();
+			return true;
+		}
+		catch (UnsupportedOperationException ex) {
+			return false;
+		}
+	}
+
+	@Test
 	void tokensCanBeRaisedButNotLowered() {
 		LockEntry first = acquire(attempt(LockMode.CORRECTNESS, LONG));
 		release(first);
@@ -219,13 +252,7 @@ public abstract class LockBackendContract extends SharedLockContract {
 	}
 
 	private void raiseToken(long token) {
-		String name = attempt(LockMode.CORRECTNESS, LONG).name();
-		try {
-			backend().raiseToken(name, token).toCompletableFuture().join();
-		}
-		catch (UnsupportedOperationException ex) {
-			assumeThat(ex).isNull();
-		}
+		assumeThat(tryToRaise(attempt(LockMode.CORRECTNESS, LONG).name(), token)).as("tokens can be raised").isTrue();
 	}
 
 	@Test

@@ -100,6 +100,18 @@ public interface LockBackend {
 	}
 
 	/**
+	 * Return whether one request can issue {@linkplain LockAttempt#tokens() several
+	 * tokens}. The callers that wait in one process then hold a
+	 * {@linkplain LockEntry#isTransferable() transferable} entry one after the other,
+	 * each with one of its {@linkplain LockEntry#tokens() tokens}. The store must advance
+	 * its counter past all of them in the step that creates the entry.
+	 * @return {@code false} by default
+	 */
+	default boolean supportsTokenBatches() {
+		return false;
+	}
+
+	/**
 	 * Return how many entries {@link #renewAll} renews with one request.
 	 * @return one if the store has no such request
 	 */

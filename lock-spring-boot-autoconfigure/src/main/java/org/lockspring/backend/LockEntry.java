@@ -22,6 +22,16 @@ public interface LockEntry {
 	@Nullable FencingToken fencingToken();
 
 	/**
+	 * Return how many consecutive tokens the store has issued with this entry, beginning
+	 * with {@link #fencingToken()}. No other entry of the lock may get one of them.
+	 * @return at least 1, and at most what the {@linkplain LockAttempt#tokens() attempt}
+	 * has asked for
+	 */
+	default int tokens() {
+		return 1;
+	}
+
+	/**
 	 * Set the time to live, counted from now. It may be longer or shorter than before.
 	 * This request never creates an entry.
 	 * @param ttl the new time to live

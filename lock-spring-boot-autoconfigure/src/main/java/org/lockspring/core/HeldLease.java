@@ -25,6 +25,8 @@ import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.WatchedLease;
 
+import org.springframework.core.NestedExceptionUtils;
+
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; this class tells the application. Calls that enter the lock again share
@@ -43,6 +45,8 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	private final String name;
 
 	private final LockEntry entry;
+
+	private final @Nullable FencingToken token;
 
 	private final String thread;
 
@@ -78,6 +82,9 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	/** Whether a resource has refused the fencing token. */
 	private volatile boolean stale;
 
+	/** Whether the entry was in doubt, or a failure may mean that it is gone. */
+	private volatile boolean doubted;
+
 	private final AtomicLong commits = new AtomicLong();
 
 	private volatile boolean fenced;
@@ -98,11 +105,13 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	 * @param request a complete request
 	 * @param thread the name of the thread that has asked for the lock
 	 */
-	HeldLease(LockEngine engine, LockRequest request, String name, LockEntry entry, String thread, long acquiredAt) {
+	HeldLease(LockEngine engine, LockRequest request, String name, LockEntry entry, @Nullable FencingToken token,
+			String thread, long acquiredAt) {
 		this.engine = engine;
 		this.request = request;
 		this.name = name;
 		this.entry = entry;
+		this.token = token;
 		this.thread = thread;
 		this.acquiredAt = acquiredAt;
 		this.threads = (engine.settings().onLoss() == OnLoss.INTERRUPT) ? new SectionThreads() : null;
@@ -164,7 +173,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public @Nullable FencingToken comparedToken() {
-		return this.entry.fencingToken();
+		return this.token;
 	}
 
 	@Override
@@ -256,7 +265,17 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	}
 
 	@Override
+	public boolean trustsEntry() {
+		return !this.doubted && !this.stale && !this.loss.isDone() && this.refusal == null;
+	}
+
+	@Override
 	public boolean isConfirmed() {
+		// Only one holder may use the entry: this one before it has left, or the next one
+		this.doubted = true;
+		if (this.closed) {
+			return false;
+		}
 		try {
 			return LockLines.join(this.entry.renew(ttl())) == Ownership.HELD;
 		}
@@ -413,6 +432,9 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	void failed(Throwable failure) {
 		if (failure instanceof StaleFencingTokenException) {
 			this.stale = true;
+		}
+		else if (NestedExceptionUtils.getRootCause(failure) instanceof StaleFencingTokenException) {
+			this.doubted = true;
 		}
 	}
 

@@ -26,6 +26,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockLine.Effect.Acquire;
 import org.lockspring.core.LockLine.Effect.Renew;
+import org.lockspring.fencing.FencingToken;
 
 /**
  * Everything that one process knows about one lock: the callers that wait for it, the
@@ -218,7 +219,7 @@ class LockLine {
 		}
 		else if (event instanceof Event.Join join) {
 			this.queue.add(join.reader());
-			hold(join.share().attempt(), join.entry(), join.share().sentAt(), join.share().end());
+			hold(join.share().attempt(), join.entry(), null, null, join.share().sentAt(), join.share().end());
 		}
 		else if (event instanceof Event.Unshare unshare && unshare.share().remove(unshare.reader())) {
 			release(unshare.share().attempt(), unshare.share().entry());
@@ -342,8 +343,11 @@ class LockLine {
 		this.state = State.ASKING;
 		this.signalled = false;
 		this.releasing = hasSentRelease();
-		this.asked = new Acquire(caller, new LockAttempt(this.name, this.rules.owners().get(), request.mode(),
-				caller.ttl(), request.description(), request.shared()), replaced);
+		int tokens = (this.rules.batches() && this.queue.size() > 1)
+				? TokenBatch.size(this.queue.stream().map(Caller::request), caller.ttl(), this.rules.limits()) : 1;
+		Duration ttl = (tokens > 1) ? TokenBatch.entryTtl(caller.ttl(), this.rules.limits()) : caller.ttl();
+		this.asked = new Acquire(caller, new LockAttempt(this.name, this.rules.owners().get(), request.mode(), ttl,
+				request.description(), request.shared(), tokens), replaced);
 		this.effects.add(this.asked);
 	}
 
@@ -369,6 +373,8 @@ class LockLine {
 		LockAttempt attempt = request.attempt();
 		long end = sentAt + validity(attempt.ttl());
 		Caller first = this.queue.peek();
+		Duration ttl = request.caller().ttl();
+		TokenBatch batch = TokenBatch.of(entry, ttl, sentAt, end - validity(ttl));
 		if (this.now >= end) {
 			release(attempt, entry);
 			pause(new LockUnavailableException(
@@ -376,7 +382,7 @@ class LockLine {
 						.formatted(attempt.description(), attempt.ttl().toMillis()),
 					null, true));
 		}
-		else if (first != null && (first.equals(request.caller()) || suits(first, attempt, entry, end))) {
+		else if (first != null && (first.equals(request.caller()) || standsIn(first, attempt, entry, batch, end))) {
 			if (attempt.shared()) {
 				share(new Share(attempt, entry, sentAt, end, this.now, this.rules.limits()));
 				return;
@@ -384,13 +390,22 @@ class LockLine {
 			if (request.replaced() == null) {
 				this.fairness.acquired(this.now);
 			}
-			hold(attempt, entry, sentAt, end);
+			hold(attempt, entry, entry.fencingToken(), batch, sentAt, end);
 		}
 		else {
 			// The caller that the request was for has given up
 			release(attempt, entry);
 			free();
 		}
+	}
+
+	/** Return whether a caller can use the grant of one that has given up. */
+	private boolean standsIn(Caller caller, LockAttempt attempt, LockEntry entry, @Nullable TokenBatch batch,
+			long end) {
+		if (batch != null && entry.isTransferable() && batch.serves(caller.request(), caller.since(), this.now)) {
+			return true;
+		}
+		return suits(caller, attempt, entry, end) && (batch == null || batch.isIssuedAfter(caller.since()));
 	}
 
 	private void busy(Busy answer, @Nullable Hold replaced) {
@@ -527,10 +542,16 @@ class LockLine {
 
 	// Holding
 
-	/** Let the first caller in the queue hold an entry. */
-	private void hold(LockAttempt attempt, LockEntry entry, long sentAt, long end) {
+	/**
+	 * Let the first caller in the queue hold an entry.
+	 * @param batch begins with the caller's token
+	 * @param end when the entry ends; the lease does not outlast its own ttl
+	 */
+	private void hold(LockAttempt attempt, LockEntry entry, @Nullable FencingToken token, @Nullable TokenBatch batch,
+			long sentAt, long end) {
 		Caller caller = this.queue.element();
-		this.hold = new Hold(caller.hold(entry, this.now), attempt, entry, caller.ttl(), this.now, end);
+		this.hold = new Hold(caller.hold(entry, token, this.now), attempt, entry, caller.ttl(), this.now,
+				Math.min(end, this.now + validity(caller.ttl())), (batch != null) ? batch.rest() : null);
 		this.effects.add(new Effect.Grant(this.queue.remove(), entry));
 		this.asked = null;
 		this.answered = true;
@@ -614,7 +635,7 @@ class LockLine {
 	/**
 	 * Pass the lock to the first caller in the queue. In EFFICIENCY, that caller
 	 * continues the entry, and no request is necessary. In CORRECTNESS, it needs a token
-	 * of its own.
+	 * of its own: from the entry's {@link TokenBatch}, or else from the store.
 	 * @return whether the caller can use the entry
 	 */
 	private boolean handOver(Hold held) {
@@ -622,12 +643,18 @@ class LockLine {
 		if (first == null || !held.entry().isTransferable() || !this.fairness.allowsHandOver(this.now)) {
 			return false;
 		}
-		if (held.attempt().mode() == LockMode.CORRECTNESS && first.request().mode() == LockMode.CORRECTNESS) {
+		TokenBatch batch = held.caller().trustsEntry() ? held.unused() : null;
+		if (batch != null && batch.serves(first.request(), first.since(), this.now)) {
+			hold(held.attempt(), held.entry(), new FencingToken(batch.next(), this.rules.owners().get()), batch,
+					this.now, batch.until() + validity(batch.ttl()));
+		}
+		else if (held.attempt().mode() == LockMode.CORRECTNESS && first.request().mode() == LockMode.CORRECTNESS) {
 			ask(first, held);
 			this.hold = null;
 		}
 		else if (suits(first, held.attempt(), held.entry(), held.end())) {
-			hold(held.attempt(), held.entry(), held.end() - validity(held.ttl()), held.end());
+			hold(held.attempt(), held.entry(), held.entry().fencingToken(), null, held.end() - validity(held.ttl()),
+					held.end());
 		}
 		else {
 			return false;
@@ -947,6 +974,14 @@ class LockLine {
 			return Objects.requireNonNull(request().maxHold());
 		}
 
+		/**
+		 * Return whether the holder has seen no sign that its entry is gone. Otherwise,
+		 * the next holder needs a token from the store.
+		 */
+		default boolean trustsEntry() {
+			return true;
+		}
+
 	}
 
 	/** A caller that waits for the lock. */
@@ -964,7 +999,7 @@ class LockLine {
 		 * Return what stands for this caller from its grant on. It exists before any
 		 * thread can report the loss of its lease.
 		 */
-		default Holder hold(LockEntry entry, long now) {
+		default Holder hold(LockEntry entry, @Nullable FencingToken token, long now) {
 			return this;
 		}
 
@@ -1109,24 +1144,28 @@ class LockLine {
 	 * @param limits how long the process may keep a lock among its own callers
 	 * @param owners creates the identities of holders
 	 * @param random returns numbers from 0 to 1
+	 * @param batches whether the store issues several tokens with one request
 	 */
-	record Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random) {
+	record Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random, boolean batches) {
 	}
 
 	/**
 	 * The time during which a caller holds an entry.
 	 *
 	 * @param since when the caller began to hold it
-	 * @param end when the entry ends unless it is renewed
+	 * @param end when the lease ends unless it is renewed
+	 * @param unused the tokens for the next holders, which end with this hold
 	 */
-	record Hold(Holder caller, LockAttempt attempt, LockEntry entry, Duration ttl, long since, long end) {
+	record Hold(Holder caller, LockAttempt attempt, LockEntry entry, Duration ttl, long since, long end,
+			@Nullable TokenBatch unused) {
 
 		long remaining(long now) {
 			return Math.min(this.end - now, this.entry.sessionNanos());
 		}
 
+		/** The entry no longer ends when the unused tokens expect it to. */
 		Hold renewed(Duration ttl, long end) {
-			return new Hold(this.caller, this.attempt, this.entry, ttl, this.since, end);
+			return new Hold(this.caller, this.attempt, this.entry, ttl, this.since, end, null);
 		}
 
 	}

@@ -512,7 +512,7 @@ final class LockLines implements AutoCloseable {
 		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
 			LockLine.Hold hold = line.hold();
 			if (hold != null) {
-				FencingToken token = hold.entry().fencingToken();
+				FencingToken token = holding(hold.caller()).comparedToken();
 				locks.add(new LocalLock(shown(holding(hold.caller())), holding(hold.caller()).thread(),
 						hold.attempt().owner(), (token != null) ? token.value() : null, millis(now - hold.since()),
 						millis(hold.remaining(now)), line.confirmed(), null));
@@ -651,6 +651,8 @@ final class LockLines implements AutoCloseable {
 	interface Holding extends Client {
 
 		LockEntry entry();
+
+		@Nullable FencingToken comparedToken();
 
 		boolean isClosed();
 

@@ -87,7 +87,9 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	LockTemplate(LockBackends backends, LockSettings settings, List<? extends LeaseParticipant> participants,
 			Executor renewals, Consumer<LockLostEvent> losses, LockScheduler scheduler) {
 		this.owners = new Owners(settings.instance());
-		LockLine.Rules rules = new LockLine.Rules(settings.handOver(), this.owners, scheduler::random);
+		LockBackend issuer = backends.correctness();
+		LockLine.Rules rules = new LockLine.Rules(settings.handOver(), this.owners, scheduler::random,
+				issuer != null && issuer.supportsTokenBatches());
 		LockLines lines = new LockLines(backends, new StoredNames(settings.namespace()),
 				(name) -> new LockLine(name, rules), scheduler, renewals);
 		List<LeaseParticipant> all = List.copyOf(participants);

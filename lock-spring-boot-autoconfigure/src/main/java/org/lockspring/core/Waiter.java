@@ -12,6 +12,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry;
+import org.lockspring.fencing.FencingToken;
 
 /**
  * A caller in the queue of one {@link LockLine}, until its one answer: a
@@ -102,8 +103,8 @@ final class Waiter implements LockLines.Waiting {
 	}
 
 	@Override
-	public HeldLease hold(LockEntry entry, long now) {
-		this.lease = new HeldLease(this.engine, this.request, this.name, entry, this.thread, now);
+	public HeldLease hold(LockEntry entry, @Nullable FencingToken token, long now) {
+		this.lease = new HeldLease(this.engine, this.request, this.name, entry, token, this.thread, now);
 		return this.lease;
 	}
 

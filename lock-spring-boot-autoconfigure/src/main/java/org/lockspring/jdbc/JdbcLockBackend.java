@@ -177,6 +177,11 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 		return acquire(attempt, ((LockTable.Entry) entry).attempt().owner());
 	}
 
+	@Override
+	public boolean supportsTokenBatches() {
+		return !this.tables.isRouting();
+	}
+
 	private CompletionStage<Acquisition> acquire(LockAttempt attempt, String predecessor) {
 		this.housekeeping.begin();
 		LockTable table = table("Lock " + attempt.description() + " could not be acquired");
@@ -228,7 +233,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	@Override
 	public LockEntry resume(StoredLock lock) {
 		return new LockTable.Entry(table("Lock " + lock.name() + " could not be extended"), lock.toAttempt(),
-				Objects.requireNonNull(lock.token()), false);
+				Objects.requireNonNull(lock.token()), 1, false);
 	}
 
 	@Override

@@ -43,7 +43,7 @@ final class LockTable {
 	private static final String ROW = " WHERE name = :name AND name = {name}";
 
 	private static final String INSERT = "INSERT INTO lock_entry (name, owner, token, expires_at) "
-			+ "VALUES ({name}, :owner, {now} + 1, {now} + :ttl)";
+			+ "VALUES ({name}, :owner, {now} + :tokens, {now} + :ttl)";
 
 	// No assignment reads a column that another one changes. The database reports an
 	// overflow of the token
@@ -112,7 +112,7 @@ final class LockTable {
 		try {
 			result = this.blocked
 				.await(() -> tryOnce(this.direct, (session) -> attempt.shared() ? share(session, attempt, reusable)
-						: result(acquire(session, attempt, predecessor), attempt, reusable)));
+						: result(acquire(session, attempt, predecessor), attempt, tokens(session, attempt), reusable)));
 		}
 		catch (DataAccessException ex) {
 			LockUnavailableException failure = translate(ex,
@@ -129,8 +129,14 @@ final class LockTable {
 		return result;
 	}
 
-	private Acquisition result(Answer answer, LockAttempt attempt, boolean transferable) {
-		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, transferable))
+	/** The statement of another dialect may always issue one token. */
+	private static int tokens(JdbcSession session, LockAttempt attempt) {
+		String acquire = session.dialect().text(SqlText.ENTRY_ACQUIRE);
+		return (acquire.isEmpty() || acquire.contains(":tokens")) ? attempt.tokens() : 1;
+	}
+
+	private Acquisition result(Answer answer, LockAttempt attempt, int tokens, boolean transferable) {
+		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, tokens, transferable))
 				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
 						: new Acquisition.Busy(null, null);
 	}
@@ -189,11 +195,13 @@ final class LockTable {
 		prepare(session, attempt);
 		Map<String, Object> row = row(session, attempt);
 		row.put("ttl", micros(attempt.ttl()));
+		row.put("tokens", (long) attempt.tokens());
 		row.put("predecessor", this.owners.fit(session, predecessor));
 		String acquire = session.dialect().text(SqlText.ENTRY_ACQUIRE);
 		if (acquire.isEmpty()) {
 			// A second try usually finds the rival that has won the first
-			return readAndTake(session, row).or(() -> readAndTake(session, row)).orElse(NO_ROW);
+			return readAndTake(session, row, attempt.tokens()).or(() -> readAndTake(session, row, attempt.tokens()))
+				.orElse(NO_ROW);
 		}
 		return session.query(limitWait(session, acquire), row)
 			.stream()
@@ -206,7 +214,7 @@ final class LockTable {
 	 * Change the row unless its token has changed since it was read.
 	 * @return empty if another request was faster
 	 */
-	private Optional<Answer> readAndTake(JdbcSession session, Map<String, Object> row) {
+	private Optional<Answer> readAndTake(JdbcSession session, Map<String, Object> row, int tokens) {
 		List<SqlRow> found = session.query(FIND, row);
 		if (found.isEmpty()) {
 			return session.insertUnlessPresent(limitWait(session, INSERT), row)
@@ -217,7 +225,7 @@ final class LockTable {
 		if (before.left > 0 && !own && !before.owner.equals(row.get("predecessor"))) {
 			return Optional.of(before);
 		}
-		long increment = own ? 0 : Math.max(1, found.get(0).number(3) + 1 - before.token);
+		long increment = own ? 0 : Math.max(0, found.get(0).number(3) - before.token) + tokens;
 		row.put("token", before.token);
 		row.put("increment", increment);
 		return (session.update(limitWait(session, TAKE), row) > 0)
@@ -393,14 +401,16 @@ final class LockTable {
 	 * A row that this process has written. Every statement compares the owner and the
 	 * token.
 	 *
+	 * @param token the token in the row, which is the last one of the entry
 	 * @param isTransferable whether the next caller uses the same database
 	 */
-	record Entry(LockTable table, LockAttempt attempt, long token, boolean isTransferable) implements LockEntry {
+	record Entry(LockTable table, LockAttempt attempt, long token, int tokens,
+			boolean isTransferable) implements LockEntry {
 
 		@Override
 		public @Nullable FencingToken fencingToken() {
-			return (this.attempt.mode() == LockMode.CORRECTNESS) ? new FencingToken(this.token, this.attempt.owner())
-					: null;
+			return (this.attempt.mode() == LockMode.CORRECTNESS)
+					? new FencingToken(this.token - this.tokens + 1, this.attempt.owner()) : null;
 		}
 
 		@Override

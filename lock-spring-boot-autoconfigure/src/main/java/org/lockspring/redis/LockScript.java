@@ -45,10 +45,11 @@ final class LockScript {
 	 * Sets an entry with a token. The token is larger than the last one and than the
 	 * server's clock in microseconds, so tokens rise as long as the counter survives or
 	 * the clock does not step back. KEYS: entry, counter. ARGV: owner, ttl in ms, the
-	 * counter's ttl in ms, optionally the exact value of an entry to replace. Returns a
-	 * list with the token if the entry belongs to the owner, otherwise the result of
-	 * {@link #BUSY}. The token is formatted in two halves, because the Lua of jedis-mock
-	 * writes a large number with an exponent.
+	 * counter's ttl in ms, the exact value of an entry to replace or an empty text, the
+	 * number of tokens. Returns a list with the last token, which the entry has too, if
+	 * the entry belongs to the owner, otherwise the result of {@link #BUSY}. The token is
+	 * formatted in two halves, because the Lua of jedis-mock writes a large number with
+	 * an exponent.
 	 */
 	@SuppressWarnings("rawtypes")
 	static final RedisScript<List> ACQUIRE_FENCED = RedisScript.of("""
@@ -61,7 +62,7 @@ final class LockScript {
 			  local time = redis.call('TIME')
 			  local now = time[1] * 1000000 + time[2]
 			  local last = tonumber(redis.call('GET', KEYS[2]) or 0)
-			  local token = last and math.floor(math.max(last, now)) + 1
+			  local token = last and math.floor(math.max(last, now)) + ARGV[5]
 			  if not (token and token < 9007199254740992) then
 			    return redis.error_reply('WRONGTYPE the fence counter is not a usable number')
 			  end

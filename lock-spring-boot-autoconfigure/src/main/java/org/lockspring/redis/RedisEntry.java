@@ -20,7 +20,13 @@ record RedisEntry(LockCommands commands, ReleaseChannels channels, LockAttempt a
 	}
 
 	String value() {
-		return this.attempt.owner() + ((this.fencingToken != null) ? ":" + this.fencingToken.value() : "");
+		return this.attempt.owner()
+				+ ((this.fencingToken != null) ? ":" + (this.fencingToken.value() + tokens() - 1) : "");
+	}
+
+	@Override
+	public int tokens() {
+		return this.attempt.tokens();
 	}
 
 	@Override

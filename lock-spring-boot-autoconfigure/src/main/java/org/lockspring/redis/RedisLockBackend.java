@@ -114,12 +114,17 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 		return acquire(attempt, ((RedisEntry) entry).value());
 	}
 
+	@Override
+	public boolean supportsTokenBatches() {
+		return true;
+	}
+
 	private CompletableFuture<Acquisition> acquire(LockAttempt attempt, String replaced) {
 		String ttl = Long.toString(attempt.ttl().toMillis());
 		boolean fenced = attempt.mode() == LockMode.CORRECTNESS;
 		var sent = fenced
 				? this.commands.run(LockScript.ACQUIRE_FENCED, 2, attempt.name(), attempt.name() + ":fence",
-						attempt.owner(), ttl, this.fenceRetention, replaced)
+						attempt.owner(), ttl, this.fenceRetention, replaced, Integer.toString(attempt.tokens()))
 				: attempt.shared() ? shared(attempt).run(ReaderScript.ACQUIRE, attempt.ttl(), "")
 						: this.commands.run(LockScript.ACQUIRE, 1, attempt.name(), attempt.owner(), ttl, replaced);
 		return sent.handle((answer, ex) -> {
@@ -128,7 +133,8 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 			}
 			long result = (Long) answer.get(0);
 			if (result > 0) {
-				return granted(attempt, fenced ? new FencingToken(result, attempt.owner()) : null);
+				return granted(attempt,
+						fenced ? new FencingToken(result - attempt.tokens() + 1, attempt.owner()) : null);
 			}
 			return new Acquisition.Busy((result < 0) ? Duration.ofMillis(-result) : null, EntryReader.owner(answer));
 		});

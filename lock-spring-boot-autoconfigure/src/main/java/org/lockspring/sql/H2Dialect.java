@@ -10,16 +10,17 @@ final class H2Dialect extends SqlDialect {
 			SELECT 1, token, 0, '' FROM FINAL TABLE (
 				MERGE INTO lock_entry AS held
 				USING (VALUES (CAST({name} AS VARCHAR), CAST(:owner AS VARCHAR), CAST(:predecessor AS VARCHAR),
-					{now}, {now} + CAST(:ttl AS BIGINT))) AS asked (name, owner, predecessor, clock, expires_at)
+					{now}, {now} + CAST(:ttl AS BIGINT), CAST(:tokens AS BIGINT)))
+					AS asked (name, owner, predecessor, clock, expires_at, tokens)
 				ON held.name = asked.name
 				WHEN MATCHED AND (held.expires_at <= asked.clock OR held.owner IN (asked.owner, asked.predecessor))
 				THEN UPDATE SET
 					owner = asked.owner,
 					token = CASE WHEN held.owner = asked.owner THEN held.token
-						ELSE GREATEST(held.token + 1, asked.clock + 1) END,
+						ELSE GREATEST(held.token, asked.clock) + asked.tokens END,
 					expires_at = asked.expires_at
 				WHEN NOT MATCHED THEN INSERT (name, owner, token, expires_at)
-					VALUES (asked.name, asked.owner, asked.clock + 1, asked.expires_at)
+					VALUES (asked.name, asked.owner, asked.clock + asked.tokens, asked.expires_at)
 			)""";
 
 	private static final String LOCK = """

@@ -15,9 +15,9 @@ final class MariaDbDialect extends InnoDbDialect {
 	// An assignment may or may not see the results of those before it, depending on
 	// sql_mode. The condition has the same value in both cases
 	private static final String ACQUIRE = """
-			INSERT INTO lock_entry (name, owner, token, expires_at) VALUES ({name}, :owner, {now} + 1, {now} + :ttl)
+			INSERT INTO lock_entry (name, owner, token, expires_at) VALUES ({name}, :owner, {now} + :tokens, {now} + :ttl)
 			ON DUPLICATE KEY UPDATE
-				token = CASE WHEN owner <> :owner AND %1$s THEN GREATEST(token + 1, {now} + 1) ELSE token END,
+				token = CASE WHEN owner <> :owner AND %1$s THEN GREATEST(token, {now}) + :tokens ELSE token END,
 				owner = CASE WHEN %1$s THEN :owner ELSE owner END,
 				expires_at = CASE WHEN %1$s THEN {now} + :ttl ELSE expires_at END
 			RETURNING CASE WHEN owner = :owner THEN 1 ELSE 0 END, token, expires_at - {now}, owner"""

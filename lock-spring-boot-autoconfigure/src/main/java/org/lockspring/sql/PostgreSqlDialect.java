@@ -11,11 +11,11 @@ final class PostgreSqlDialect extends SqlDialect {
 	private static final String ACQUIRE = """
 			WITH granted AS (
 				INSERT INTO lock_entry AS held (name, owner, token, expires_at)
-				VALUES ({name}, :owner, {now} + 1, {now} + :ttl)
+				VALUES ({name}, :owner, {now} + :tokens, {now} + :ttl)
 				ON CONFLICT (name) DO UPDATE SET
 					owner = excluded.owner,
 					token = CASE WHEN held.owner = excluded.owner THEN held.token
-						ELSE GREATEST(held.token + 1, excluded.token) END,
+						ELSE GREATEST(held.token + :tokens, excluded.token) END,
 					expires_at = excluded.expires_at
 				WHERE held.expires_at <= {now} OR held.owner IN (excluded.owner, :predecessor)
 				RETURNING token

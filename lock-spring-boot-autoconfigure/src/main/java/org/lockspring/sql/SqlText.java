@@ -43,10 +43,11 @@ public enum SqlText {
 	 * <p>
 	 * The entry is granted if it has no row, has expired, or belongs to {@code :owner} or
 	 * {@code :predecessor}. It then lasts {@code :ttl} microseconds. Unless the owner
-	 * stays the same, the token becomes greater than before and than {@link #NOW}.
-	 * Returns 1 or 0 for whether it was granted, the token, the remaining microseconds
-	 * and the owner; or no row if it was not granted. <code>{name}</code> is for
-	 * {@link SqlDialect#limitWait}.
+	 * stays the same, the token becomes greater than before and than {@link #NOW}: by at
+	 * least {@code :tokens} if the text names that parameter, which lets waiting callers
+	 * share a request. Returns 1 or 0 for whether it was granted, the token, the
+	 * remaining microseconds and the owner; or no row if it was not granted.
+	 * <code>{name}</code> is for {@link SqlDialect#limitWait}.
 	 */
 	ENTRY_ACQUIRE(""),
 

@@ -21,7 +21,7 @@ class HandOverTimeTests {
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
 	private final LockLine line = new LockLine("app:{k}", new LockLine.Rules(
-			new HandOverLimits(true, 1000, Duration.ofNanos(MAX_TIME)), new Owners("app"), () -> 0.5));
+			new HandOverLimits(true, 1000, Duration.ofNanos(MAX_TIME)), new Owners("app"), () -> 0.5, false));
 
 	private final Caller first = new Caller("first");
 

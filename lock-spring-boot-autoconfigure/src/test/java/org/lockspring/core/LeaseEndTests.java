@@ -20,7 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 class LeaseEndTests {
 
 	private final LockLine line = new LockLine("app:{k}",
-			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("app"), () -> 0.5));
+			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("app"), () -> 0.5, false));
 
 	private final Caller caller = new Caller(new LockSettings("app").complete(LockRequest.of("k")
 		.withTtl(Duration.ofHours(1))

@@ -27,7 +27,7 @@ class LongWaitTests {
 	private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
 	private final LockLine line = new LockLine("app:{k}",
-			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("billing"), () -> 0.5));
+			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("billing"), () -> 0.5, false));
 
 	private final List<Long> reports = new ArrayList<>();
 

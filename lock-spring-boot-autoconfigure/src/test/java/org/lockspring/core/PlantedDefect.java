@@ -67,6 +67,22 @@ enum PlantedDefect {
 
 	TOKEN_IS_SHARED(LockLine.class, "if (held.attempt().mode() == LockMode.CORRECTNESS && ", "if (false && "),
 
+	TOKEN_IS_USED_AFTER_A_LOSS(HeldLease.class, "!this.stale && !this.loss.isDone()", "!this.stale"),
+
+	TOKEN_IS_USED_AFTER_A_REFUSAL(HeldLease.class, "!this.doubted && !this.stale", "!this.doubted"),
+
+	COUNTER_IS_ADVANCED_TOO_LITTLE(TokenBatch.class, "ttl)).count());", "ttl)).count() - 1);", "+ entry.tokens() - 1",
+			"+ entry.tokens()"),
+
+	LATECOMER_GETS_A_TOKEN_OF_A_BATCH(TokenBatch.class, "return time <= this.sentAt;", "return true;"),
+
+	TOKEN_OF_A_BATCH_HAS_LESS_THAN_ITS_TTL(TokenBatch.class, "&& now <= this.until", ""),
+
+	BATCH_OUTLIVES_A_SHORTER_TTL(LockLine.class, "this.since, end, null);", "this.since, end, this.unused);"),
+
+	HOLDERS_OF_A_BATCH_SHARE_AN_OWNER(LockLine.class, "batch.next(), this.rules.owners().get())",
+			"batch.next(), held.attempt().owner())"),
+
 	PROCESS_NEVER_YIELDS(Fairness.class, "return this.limits.enabled() && (this.handOvers",
 			"return false && (this.handOvers"),
 

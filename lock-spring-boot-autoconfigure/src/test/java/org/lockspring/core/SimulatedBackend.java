@@ -44,6 +44,11 @@ record SimulatedBackend(LockSimulation simulation, SimulatedProcess process) imp
 	}
 
 	@Override
+	public boolean supportsTokenBatches() {
+		return !this.process.released;
+	}
+
+	@Override
 	public boolean supportsSharedLocks() {
 		return true;
 	}

@@ -11,6 +11,8 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StaleFencingTokenException;
 
 /**
  * One call that wants the lock. During its critical section, it checks its lease, extends
@@ -114,6 +116,9 @@ final class SimulatedCaller {
 		this.aliveSince = this.simulation.now();
 		this.lease = (HeldLease) section.lease();
 		var unused = this.lease.loss().thenRun(() -> this.lost = true);
+		if (this.request.mode() == LockMode.CORRECTNESS && this.simulation.conditions.rush) {
+			write();
+		}
 		long minHold = this.request.minHold().toNanos();
 		// The requests to keep an entry and to release it then follow each other closely
 		boolean endsWithMinHold = minHold > 0 && this.simulation.chance(0.2);
@@ -154,8 +159,7 @@ final class SimulatedCaller {
 		this.simulation.rules.require(valid == (this.process.remaining(this.lease) > 0),
 				"The lease of %s knows whether it is valid", this);
 		if (valid && this.request.mode() == LockMode.CORRECTNESS) {
-			long delay = this.simulation.network.latency();
-			this.simulation.after(delay, () -> this.simulation.rules.write(this, this.lease.fencingToken()));
+			write();
 		}
 		if (valid && this.extendingSince == Long.MAX_VALUE && this.simulation.chance(0.5)) {
 			this.extendingSince = this.simulation.now();
@@ -164,6 +168,32 @@ final class SimulatedCaller {
 		}
 		else if (valid && this.simulation.chance(0.1)) {
 			reenter();
+		}
+	}
+
+	/** Write to the resource, which may refuse the token as a guard does. */
+	private void write() {
+		FencingToken token = this.lease.fencingToken();
+		this.simulation.after(this.simulation.network.latency(), () -> {
+			if (!this.simulation.rules.write(this, token)) {
+				this.process.after(0, () -> refused(new StaleFencingTokenException("lock", token, token, "refused")));
+			}
+		});
+	}
+
+	private void refused(StaleFencingTokenException refusal) {
+		if (this.closed || this.lost) {
+			return;
+		}
+		this.simulation.history.add(this.simulation.now(), this.process, "the resource refuses", this);
+		if (this.simulation.chance(0.5)) {
+			this.lease.lose(refusal);
+		}
+		else {
+			// A guard of the application only throws
+			this.simulation.rules.doubt(this.process);
+			this.lease.failed(refusal);
+			leave();
 		}
 	}
 

@@ -24,9 +24,15 @@ final class SimulatedProcess implements LockScheduler {
 
 	private static final StoredNames NAMES = new StoredNames("app");
 
+	@SuppressWarnings("StaticAssignmentOfThrowable") // stack traces slow the runs down
+	private static final IllegalStateException REVOKED = new IllegalStateException("revoked");
+
 	private final LockSimulation simulation;
 
 	private final String name;
+
+	/** Whether it asks for each token, as the released versions do. */
+	final boolean released;
 
 	final SimulatedBackend backend;
 
@@ -63,9 +69,10 @@ final class SimulatedProcess implements LockScheduler {
 		this.simulation = simulation;
 		this.name = name;
 		this.clock = new SimulatedClock(simulation);
+		this.released = simulation.chance(0.25);
 		this.backend = new SimulatedBackend(simulation, this);
 		LockLine.Rules rules = new LockLine.Rules(simulation.conditions.handOver, () -> this.name + "." + ++this.owners,
-				simulation::random);
+				simulation::random, this.backend.supportsTokenBatches());
 		this.line = new LockLine("unused", rules);
 		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
 				(lock) -> new WatchedLine(lock, rules, simulation, this), this, this);
@@ -147,6 +154,17 @@ final class SimulatedProcess implements LockScheduler {
 		}
 	}
 
+	/** Let an operator end the lease of this process, if it has one. */
+	void revoke() {
+		after(0, () -> {
+			LockLine.Hold hold = this.line.hold();
+			if (hold != null) {
+				this.simulation.history.add(this.simulation.now(), this, "revoke", hold.caller());
+				this.sections.engine().lines().revoke("lock", hold.attempt().owner(), REVOKED);
+			}
+		});
+	}
+
 	/** End without releasing anything. */
 	void crash() {
 		this.simulation.history.add(this.simulation.now(), this, "crash");
@@ -191,6 +209,10 @@ final class SimulatedProcess implements LockScheduler {
 					&& this.simulation.chance(this.simulation.conditions.cancels / 5)) {
 				after(0, caller(grant.caller())::cancel);
 			}
+		}
+		if (event instanceof Event.Answered answered && answered.attempt().tokens() > 1
+				&& this.simulation.chance(this.simulation.conditions.failovers)) {
+			this.simulation.after(this.simulation.network.latency(), this.simulation.store::failOver);
 		}
 		if (this.simulation.chance(this.simulation.conditions.pauses)) {
 			// Some requests are on their way by then

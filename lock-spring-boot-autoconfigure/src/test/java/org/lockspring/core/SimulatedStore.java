@@ -1,6 +1,8 @@
 package org.lockspring.core;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +49,9 @@ final class SimulatedStore {
 
 	private long lastToken;
 
+	/** The states that a replica may have, oldest first. */
+	private final Deque<Replica> replicas = new ArrayDeque<>();
+
 	private int restartsWithoutMemory;
 
 	private long downUntil;
@@ -75,9 +80,15 @@ final class SimulatedStore {
 		}
 		Entry held = entry();
 		if (held == null || held.owner().equals(replaced)) {
-			this.lastToken = Math.max(this.lastToken, this.simulation.now() / 1000) + 1;
+			if (this.replicas.size() == 2) {
+				this.replicas.removeFirst();
+			}
+			this.replicas.add(new Replica(held, this.end, this.lastToken));
+			long first = Math.max(this.lastToken, this.simulation.now() / 1000) + 1;
+			this.lastToken = first + attempt.tokens() - 1;
 			held = new Entry(attempt.owner(), process, this.restartsWithoutMemory,
-					(attempt.mode() == LockMode.CORRECTNESS) ? new FencingToken(this.lastToken) : null);
+					(attempt.mode() == LockMode.CORRECTNESS) ? new FencingToken(first, attempt.owner()) : null,
+					attempt.tokens(), this.simulation.now());
 			this.entry = held;
 		}
 		if (!held.owner().equals(attempt.owner())) {
@@ -94,7 +105,7 @@ final class SimulatedStore {
 		if (reader == null && blockedUntil > now) {
 			return answer(attempt, new Acquisition.Busy(Duration.ofNanos(blockedUntil - now), null));
 		}
-		reader = (reader != null) ? reader : new Entry(attempt.owner(), process, this.restartsWithoutMemory, null);
+		reader = (reader != null) ? reader : entryWithoutToken(process, attempt);
 		prolong(reader, attempt.ttl());
 		return answer(attempt, new Acquisition.Granted(reader));
 	}
@@ -103,7 +114,11 @@ final class SimulatedStore {
 		this.reservations.put(attempt.owner(), this.simulation.now() + attempt.ttl().toNanos());
 		this.simulation.history.add(this.simulation.now(), "store",
 				"reserve " + attempt.owner() + " for " + attempt.ttl());
-		return new Entry(attempt.owner(), process, this.restartsWithoutMemory, null);
+		return entryWithoutToken(process, attempt);
+	}
+
+	private Entry entryWithoutToken(SimulatedProcess process, LockAttempt attempt) {
+		return new Entry(attempt.owner(), process, this.restartsWithoutMemory, null, 1, this.simulation.now());
 	}
 
 	private void prolong(Entry reader, Duration ttl) {
@@ -194,6 +209,20 @@ final class SimulatedStore {
 		}
 	}
 
+	/** Continue at once on a replica that has missed the latest acquisitions. */
+	void failOver() {
+		Replica replica = this.simulation.chance(0.5) ? this.replicas.peekFirst() : this.replicas.peekLast();
+		restart(0, false);
+		if (replica != null) {
+			this.simulation.history.add(this.simulation.now(), "store", "fail over", replica);
+			this.entry = replica.entry();
+			this.end = replica.end();
+			this.lastToken = replica.lastToken();
+		}
+		// Clients subscribe again, so rivals overtake the holders that the replica lacks
+		this.listeners.forEach((listener, process) -> signal(process, listener));
+	}
+
 	/** Return the entry, unless it has expired. */
 	@Nullable Entry entry() {
 		if (this.simulation.now() >= this.end) {
@@ -255,13 +284,17 @@ final class SimulatedStore {
 		return answer;
 	}
 
+	record Replica(@Nullable Entry entry, long end, long lastToken) {
+	}
+
 	/**
 	 * An entry of the lock.
 	 *
 	 * @param memory how often the store had lost its memory before
+	 * @param createdAt when the store issued its tokens
 	 */
-	record Entry(String owner, SimulatedProcess process, int memory,
-			@Nullable FencingToken fencingToken) implements LockEntry {
+	record Entry(String owner, SimulatedProcess process, int memory, @Nullable FencingToken fencingToken, int tokens,
+			long createdAt) implements LockEntry {
 
 		@Override
 		public boolean isTransferable() {

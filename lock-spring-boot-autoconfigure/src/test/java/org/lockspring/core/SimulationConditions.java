@@ -22,6 +22,12 @@ final class SimulationConditions {
 	/** Whether some callers are readers. That is so with negative seeds. */
 	final boolean readers;
 
+	/**
+	 * Whether many callers want a token for a short time, so that they get it in batches,
+	 * and the faults happen among them.
+	 */
+	final boolean rush;
+
 	/** Whether nothing goes wrong. */
 	final boolean calm;
 
@@ -59,6 +65,9 @@ final class SimulationConditions {
 	/** The probability that a process pauses after an event. */
 	final double pauses;
 
+	/** The probability that the store fails over while a batch of tokens is in use. */
+	final double failovers;
+
 	private int callers;
 
 	private int started;
@@ -67,10 +76,11 @@ final class SimulationConditions {
 		this.simulation = simulation;
 		this.readers = seed < 0;
 		this.contest = Math.abs(seed) % (this.readers ? 200 : 100) == 50;
+		this.rush = seed > 0 && seed % 5 == 3;
 		this.calm = this.contest || simulation.chance(0.3);
 		this.ttl = this.contest ? 10_000 * MILLIS : TTLS[(int) simulation.between(0, TTLS.length)];
 		this.maxHold = simulation.chance(0.2) ? this.ttl : 1000 * this.ttl;
-		this.mode = simulation.chance(0.5) ? LockMode.EFFICIENCY : LockMode.CORRECTNESS;
+		this.mode = (!this.rush && simulation.chance(0.5)) ? LockMode.EFFICIENCY : LockMode.CORRECTNESS;
 		this.clientTimeout = simulation.between(50, 500) * MILLIS;
 		this.handOver = (this.contest || simulation.chance(0.5)) ? HandOverLimits.DEFAULT
 				: new HandOverLimits(true, 10, Duration.ofNanos(10 * this.ttl));
@@ -82,6 +92,7 @@ final class SimulationConditions {
 		this.slowThreads = faults(0.1);
 		this.clockFaults = faults(0.1);
 		this.pauses = faults(0.05);
+		this.failovers = (this.rush && !this.calm) ? 0.3 : 0;
 		this.cancels = this.contest ? 0 : 0.1;
 	}
 
@@ -102,12 +113,12 @@ final class SimulationConditions {
 
 	/** Start the processes, and plan what goes wrong. */
 	void begin() {
-		for (long i = this.simulation.between(this.contest ? 2 : 1, 5); i > 0; i--) {
+		for (long i = this.simulation.between((this.contest || this.rush) ? 2 : 1, 5); i > 0; i--) {
 			startProcess();
 		}
 		if (!this.calm) {
-			for (long i = this.simulation.between(0, 4); i > 0; i--) {
-				this.simulation.after(this.simulation.between(0, 2000 * MILLIS), this::fail);
+			for (long i = this.simulation.between(0, 4) + (this.rush ? 2 : 0); i > 0; i--) {
+				this.simulation.after(this.simulation.between(0, (this.rush ? 30 : 2000) * MILLIS), this::fail);
 			}
 		}
 	}
@@ -115,7 +126,7 @@ final class SimulationConditions {
 	private void startProcess() {
 		SimulatedProcess process = new SimulatedProcess(this.simulation, "P" + ++this.started);
 		this.simulation.processes().add(process);
-		for (long i = this.contest ? 4 : this.simulation.between(1, 5); i > 0; i--) {
+		for (long i = this.contest ? 4 : this.simulation.between(1, this.rush ? 9 : 5); i > 0; i--) {
 			int calls = this.contest ? Integer.MAX_VALUE : (int) this.simulation.between(1, 5);
 			process.after(this.simulation.between(0, 5 * MILLIS), () -> call(process, calls));
 		}
@@ -127,7 +138,8 @@ final class SimulationConditions {
 			return;
 		}
 		new SimulatedCaller(this.simulation, process, "call" + ++this.callers, request(), () -> {
-			long pause = this.contest ? 0 : this.simulation.between(0, this.simulation.chance(0.5) ? MILLIS : this.ttl);
+			long pause = this.contest ? 0
+					: this.simulation.between(0, (this.rush || this.simulation.chance(0.5)) ? MILLIS : this.ttl);
 			process.after(pause, () -> call(process, calls - 1));
 		}).enter();
 	}
@@ -137,11 +149,13 @@ final class SimulationConditions {
 		SimulatedProcess process = this.simulation.processes()
 			.get((int) this.simulation.between(0, this.simulation.processes().size()));
 		long duration = this.simulation.between(MILLIS, 2 * this.ttl);
-		switch ((int) this.simulation.between(0, 5)) {
+		switch ((int) this.simulation.between(0, 8)) {
 			case 0 -> process.pause(duration, false);
 			case 1 -> process.pause(duration, true);
 			case 2 -> this.simulation.store.restart(duration, true);
 			case 3 -> this.simulation.store.restart(duration, false);
+			case 4, 5 -> this.simulation.store.failOver();
+			case 6 -> this.simulation.processes().forEach(SimulatedProcess::revoke);
 			default -> {
 				process.crash();
 				this.simulation.processes().remove(process);
@@ -151,9 +165,10 @@ final class SimulationConditions {
 	}
 
 	private LockRequest request() {
+		double usual = this.rush ? 0.95 : 0.8;
 		LockMode other = this.simulation.chance(0.5) ? LockMode.EFFICIENCY : LockMode.CORRECTNESS;
 		LockRequest request = LockRequest.of("lock")
-			.withMode((this.contest || this.simulation.chance(0.8)) ? this.mode : other)
+			.withMode((this.contest || this.simulation.chance(usual)) ? this.mode : other)
 			.withMaxHold(Duration.ofNanos(this.maxHold));
 		// In a contest, the readers never leave the lock free by themselves
 		if (this.readers && (this.contest ? this.callers % 1000 != 20 : this.simulation.chance(0.65))) {
@@ -162,9 +177,9 @@ final class SimulationConditions {
 		if (this.contest) {
 			return request.withTtl(Duration.ofNanos(this.ttl)).withWaitTime(Duration.ofMinutes(1));
 		}
-		Duration ttl = this.simulation.chance(0.8) ? Duration.ofNanos(this.ttl) : otherTtl();
+		Duration ttl = this.simulation.chance(usual) ? Duration.ofNanos(this.ttl) : otherTtl();
 		long wait = this.simulation.chance(0.2) ? 0 : this.simulation.between(0, 3 * this.ttl);
-		long minHold = this.simulation.chance(0.8) ? 0 : this.simulation.between(0, ttl.toNanos());
+		long minHold = this.simulation.chance(usual) ? 0 : this.simulation.between(0, ttl.toNanos());
 		return request.withTtl(ttl)
 			.withWaitTime(Duration.ofNanos(wait))
 			.withMinHold(Duration.ofNanos(minHold))
@@ -179,6 +194,9 @@ final class SimulationConditions {
 	long sectionLength() {
 		if (this.contest) {
 			return this.simulation.between(MILLIS / 2, 2 * MILLIS);
+		}
+		if (this.rush && this.simulation.chance(0.95)) {
+			return this.simulation.between(0, 2 * MILLIS);
 		}
 		return this.simulation.between(0, this.simulation.chance(0.3) ? 4 * this.ttl : this.ttl / 10);
 	}

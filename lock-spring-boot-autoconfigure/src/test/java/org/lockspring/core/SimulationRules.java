@@ -43,6 +43,12 @@ final class SimulationRules {
 
 	private long highestToken;
 
+	/** The tokens of all holders, in the order of their grants. */
+	private final List<Hold> fenced = new ArrayList<>();
+
+	/** When each process last had a reason to doubt that its entry exists. */
+	private final Map<SimulatedProcess, Long> doubts = new HashMap<>();
+
 	/** The highest token that the resource has seen. It refuses lower ones. */
 	private long highestWrite;
 
@@ -143,6 +149,9 @@ final class SimulationRules {
 
 	private void lost(Hold hold) {
 		this.holds.remove(hold);
+		if (hold.equals(latestOf(hold.caller.process())) && hold.leftAt == Long.MAX_VALUE) {
+			doubt(hold.caller.process());
+		}
 		require(!this.conditions.calm || !this.conditions.isRenewed(hold.caller),
 				"%s does not lose a lease that is renewed", hold.caller);
 	}
@@ -167,13 +176,53 @@ final class SimulationRules {
 			require(this.simulation.now() >= before.earliestEnd(), "%s does not get the lock before the minHold of %s",
 					hold.caller, before.caller);
 		}
-		FencingToken token = hold.entry.fencingToken();
+		FencingToken token = hold.lease.comparedToken();
 		if (token != null) {
+			checkToken(hold, token);
 			require(token.value() > this.highestToken || hold.isExcused(), "Tokens rise");
 			this.highestToken = Math.max(this.highestToken, token.value());
 		}
 		this.holds.add(hold);
 		this.latest = hold;
+	}
+
+	/** These rules also hold if the store has lost its data. */
+	private void checkToken(Hold hold, FencingToken token) {
+		SimulatedProcess process = hold.caller.process();
+		long number = token.value() - hold.entry.fencingToken().value();
+		require(number >= 0 && number < hold.entry.tokens(), "The store has advanced its counter past the token of %s",
+				hold.caller);
+		long since = this.waiting.get(hold.caller);
+		require(hold.entry.createdAt() >= since, "The token of %s is issued while it waits", hold.caller);
+		if (number > 0) {
+			require(hold.entry.createdAt() >= this.doubts.getOrDefault(process, 0L),
+					"%s gets no token from before a loss, a refusal or a revocation", hold.caller);
+			require(hold.remaining() == LockLine.validity(hold.lease.ttl()), "%s has its full ttl", hold.caller);
+			require(hold.isExcused() || process.pausedTime() > 0 || !this.conditions.calm
+					|| this.simulation.store.writerEnd() - hold.since <= hold.lease.ttl().toNanos() * 107 / 100,
+					"The entry of %s does not last much longer than its ttl", hold.caller);
+		}
+		for (Hold other : this.fenced.subList(Math.max(0, this.fenced.size() - 50), this.fenced.size())) {
+			FencingToken earlier = other.lease.comparedToken();
+			require(other.since >= since || earlier.value() < token.value(),
+					"%s has a larger token than %s, which had the lock before it began to wait", hold.caller,
+					other.caller);
+			require(!earlier.owner().equals(token.owner()), "%s has an owner of its own", hold.caller);
+		}
+		this.fenced.add(hold);
+	}
+
+	private @Nullable Hold latestOf(SimulatedProcess process) {
+		for (int i = this.fenced.size() - 1; i >= 0; i--) {
+			if (this.fenced.get(i).caller.process().equals(process)) {
+				return this.fenced.get(i);
+			}
+		}
+		return null;
+	}
+
+	void doubt(SimulatedProcess process) {
+		this.doubts.put(process, this.simulation.now());
 	}
 
 	/** The critical section of a caller has ended. */
@@ -199,8 +248,8 @@ final class SimulationRules {
 			}
 		}
 		SimulatedStore.Entry entry = this.simulation.store.entry();
-		require(entry == null || !entry.process().isRunning() || entry.process().accountsFor(entry.owner()),
-				"The process uses or releases the %s", entry);
+		require(entry == null || !entry.process().isRunning() || this.simulation.store.hasForgotten(entry)
+				|| entry.process().accountsFor(entry.owner()), "The process uses or releases the %s", entry);
 		if (this.conditions.readers) {
 			checkReaders();
 		}
@@ -279,10 +328,13 @@ final class SimulationRules {
 
 	// A resource that compares tokens is safe
 
-	/** Check that the resource refuses each writer that another one has overtaken. */
-	void write(SimulatedCaller writer, FencingToken token) {
+	/**
+	 * Check that the resource refuses each writer that another one has overtaken.
+	 * @return whether it accepts the write
+	 */
+	boolean write(SimulatedCaller writer, FencingToken token) {
 		if (token.value() < this.highestWrite) {
-			return;
+			return false;
 		}
 		this.highestWrite = token.value();
 		require(!this.overtakenWriters.contains(writer), "The resource refuses %s, which was overtaken", writer);
@@ -290,6 +342,7 @@ final class SimulationRules {
 			this.overtakenWriters.add(this.latestWriter);
 		}
 		this.latestWriter = writer;
+		return true;
 	}
 
 	// At the end

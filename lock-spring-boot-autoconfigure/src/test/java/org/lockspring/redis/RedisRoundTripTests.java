@@ -40,7 +40,7 @@ class RedisRoundTripTests {
 
 	@ParameterizedTest
 	@Tag("slow")
-	@CsvSource({ "EFFICIENCY, 0.3", "CORRECTNESS, 1.1" })
+	@CsvSource({ "EFFICIENCY, 0.3", "CORRECTNESS, 0.5" })
 	void sixteenThreadsOfOneProcessThatWantOneLockPassItOn(LockMode mode, double most) {
 		LockRequest request = LockRequest.of("k").withMode(mode).withWaitTime(Duration.ofMinutes(1));
 		this.template.execute(request, (lease) -> null);

@@ -209,6 +209,12 @@ final class RedissonBackend implements LockBackend {
 		return this.store.raiseToken(name, token);
 	}
 
+	/** An entry with an RLock passes on only its first token. */
+	@Override
+	public boolean supportsTokenBatches() {
+		return this.store.supportsTokenBatches();
+	}
+
 	@Override
 	public boolean supportsSharedLocks() {
 		return this.store.supportsSharedLocks();
