@@ -44,8 +44,8 @@ final class Calls {
 	/** Return calls that run at once, and need all connections of one pool. */
 	List<Call> round(int connections) {
 		Tenant tenant = this.tenants.get(this.random.nextInt(this.tenants.size()));
-		boolean rush = this.random.nextInt(8) == 0;
-		List<Entry> common = List.of(pick(Entry::books));
+		boolean rush = this.mix == Mix.RUSH || this.random.nextInt(8) == 0;
+		List<Entry> common = List.of((this.mix == Mix.RUSH) ? transfer() : pick(Entry::books));
 		List<Call> calls = new ArrayList<>();
 		int left = connections;
 		while (left > 0) {
@@ -86,7 +86,7 @@ final class Calls {
 
 	private List<Step> steps(List<Entry> entries) {
 		List<Step> steps = new ArrayList<>();
-		int from = this.random.nextInt(2 * GROUP);
+		int from = this.random.nextInt((this.mix == Mix.RUSH) ? 1 : 2 * GROUP);
 		int to = partner(from);
 		Entry outer = null;
 		boolean held = false;
@@ -118,6 +118,9 @@ final class Calls {
 
 		/** Transfers, alone or in a run-once job. */
 		PLAIN,
+
+		/** Transfers from one account, whose callers get their tokens in batches. */
+		RUSH,
 
 		/** Every entry point in every other. */
 		NESTED,

@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 /** The calls that every bank serves, and what must hold after them. */
 final class Workload {
 
-	/** The nested requests of each setup. Half as many other ones precede them. */
+	/**
+	 * The nested requests of each setup. Three quarters as many other ones precede them.
+	 */
 	private static final int REQUESTS = Integer.getInteger("bank.requests", 500);
 
 	private static final long SEED = Long.getLong("bank.seed", 1);
@@ -20,6 +22,9 @@ final class Workload {
 	static void check(Bank bank) {
 		Outcomes outcomes = bank.run(SEED - 1, Mix.PLAIN, REQUESTS / 4);
 		assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).as("plain calls alone").containsOnly("done");
+
+		bank.run(SEED - 2, Mix.RUSH, REQUESTS / 4);
+		assertThat(outcomes.of(Call::readsNothingBeforeItsLastLock)).as("a rush on one account").containsOnly("done");
 
 		bank.serveCustomers(SEED + 2, REQUESTS / 4);
 		assertThat(bank.violations()).as("with double submissions and editors").isEmpty();

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
@@ -19,6 +19,7 @@ import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.TestServers;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -197,14 +198,18 @@ class RollingUpgradeTests {
 	}
 
 	private static void assertNoLostUpdate(LedgerDatabase database, Ledger old, Ledger current) {
-		int expected = database.balances().get(1) + 2 * TRANSFERS;
-		Stream.of(old, current)
+		// Several callers of one instance get their tokens with one request
+		List<Ledger> callers = List.of(old, old, current, current, current, current);
+		int expected = database.balances().get(1) + callers.size() * TRANSFERS;
+		List<Long> tokens = new CopyOnWriteArrayList<>();
+		callers.stream()
 			.map((ledger) -> CompletableFuture.runAsync(
-					() -> IntStream.range(0, TRANSFERS).forEach((i) -> ledger.transfer()),
+					() -> IntStream.range(0, TRANSFERS).forEach((i) -> tokens.add(ledger.transfer())),
 					new SimpleAsyncTaskExecutor()))
 			.toList()
 			.forEach(CompletableFuture::join);
 		assertThat(database.balances()).containsExactly(-expected, expected);
+		assertThat(tokens).doesNotHaveDuplicates();
 	}
 
 	private static void assertStaleTokenIsRefused(Ledger stalled, Ledger next) {

@@ -20,7 +20,7 @@ final class Writes {
 
 	/** The workloads whose effect is a write to a resource. */
 	private static final Set<String> WRITERS = Set.of("counter", "transfers", "register", "requests", "retries",
-			"deadlocks", "savepoints", "lookups", "journal", "once", "calls", "reactive", "documents");
+			"deadlocks", "savepoints", "lookups", "journal", "once", "calls", "reactive", "documents", "rush");
 
 	private Writes() {
 	}

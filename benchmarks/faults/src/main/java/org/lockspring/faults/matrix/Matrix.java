@@ -7,10 +7,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 import org.lockspring.faults.checker.Promise;
-import org.lockspring.faults.workload.Guard;
 import org.lockspring.faults.nemesis.Nemesis;
 import org.lockspring.faults.worker.Assignment;
+import org.lockspring.faults.workload.Guard;
 import org.lockspring.faults.workload.Pace;
+import org.lockspring.faults.workload.Rush;
 
 /**
  * All runs that there are.
@@ -60,7 +61,7 @@ public final class Matrix {
 			case TRANSACTION_MARIADB, TRANSACTION_MYSQL -> Assignment.AFTER_DEADLOCKS;
 			case TRANSACTION_H2 -> Assignment.WITHOUT_SAVEPOINTS;
 			case REDIS, REDIS_MYSQL, JDBC ->
-				Stream.concat(Assignment.ALL.stream(), Assignment.SHARED.stream()).toList();
+				Stream.of(Assignment.ALL, Assignment.SHARED, List.of(Rush.NAME)).flatMap(List::stream).toList();
 			default -> Assignment.ALL;
 		};
 	}

@@ -27,9 +27,11 @@ import org.lockspring.faults.workload.Journal;
 import org.lockspring.faults.workload.Lookups;
 import org.lockspring.faults.workload.Requests;
 import org.lockspring.faults.workload.Retries;
+import org.lockspring.faults.workload.Rush;
 import org.lockspring.faults.workload.Savepoints;
 import org.lockspring.faults.workload.Transfers;
 import org.lockspring.testing.RedisServer;
+
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.DataAccessException;
@@ -194,7 +196,7 @@ public final class Resources implements AutoCloseable {
 	}
 
 	private static List<String> names() {
-		List<String> names = new ArrayList<>(List.of("call", "reactive"));
+		List<String> names = new ArrayList<>(List.of("call", "reactive", Rush.NAME));
 		for (int i = 0; i < Counter.COUNTERS; i++) {
 			names.add("counter-" + i);
 		}

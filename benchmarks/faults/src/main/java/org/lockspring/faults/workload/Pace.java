@@ -7,6 +7,16 @@ import java.util.Random;
  */
 public enum Pace {
 
+	/** No time at all. */
+	NONE {
+
+		@Override
+		int millis(Random random) {
+			return 0;
+		}
+
+	},
+
 	/** Mostly short, so that locks change hands often; now and then half a ttl. */
 	QUICK {
 
