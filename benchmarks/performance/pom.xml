@@ -24,6 +24,7 @@
 		<benchmarks.job.warm-up/>
 		<benchmarks.only/>
 		<benchmarks.smoke>false</benchmarks.smoke>
+		<benchmarks.start.rounds>15</benchmarks.start.rounds>
 		<jmh.version>1.37</jmh.version>
 		<lock4j.version>2.2.7</lock4j.version>
 		<redisson.version>4.7.0</redisson.version>
@@ -79,6 +80,10 @@
 		<dependency>
 			<groupId>net.javacrumbs.shedlock</groupId>
 			<artifactId>shedlock-provider-redis-spring</artifactId>
+		</dependency>
+		<dependency>
+			<groupId>net.javacrumbs.shedlock</groupId>
+			<artifactId>shedlock-spring</artifactId>
 		</dependency>
 		<dependency>
 			<groupId>org.springframework.integration</groupId>
@@ -158,6 +163,7 @@
 								<argument>-Dbenchmarks.job.seconds=${benchmarks.job.seconds}</argument>
 								<argument>-Dbenchmarks.job.warm-up=${benchmarks.job.warm-up}</argument>
 								<argument>-Dbenchmarks.smoke=${benchmarks.smoke}</argument>
+								<argument>-Dbenchmarks.start.rounds=${benchmarks.start.rounds}</argument>
 								<argument>-Dbenchmarks.output=${project.build.directory}</argument>
 								<argument>org.lockspring.benchmarks.Benchmarks</argument>
 							</arguments>

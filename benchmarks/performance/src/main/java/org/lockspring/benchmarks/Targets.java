@@ -8,6 +8,8 @@ import java.util.OptionalDouble;
 import java.util.function.Function;
 import java.util.stream.DoubleStream;
 
+import org.lockspring.LockMode;
+
 /**
  * What a run has to reach, as ratios of medians wherever a machine's speed would count.
  */
@@ -33,6 +35,8 @@ final class Targets {
 		targets.otherStores();
 		targets.wholeJob();
 		targets.costs();
+		targets.startUp(LockMode.EFFICIENCY.name());
+		targets.startUp(LockMode.CORRECTNESS.name());
 		return targets.targets;
 	}
 
@@ -68,7 +72,7 @@ final class Targets {
 	private void hotKey() {
 		atLeast("hot-1x16", "EFFICIENCY", 8, TIMES_BEST,
 				ratio("hot-1x16", HotKey.PAIRS, Contestants.EFFICIENCY, Contestants.COMPETITORS));
-		atLeast("hot-1x16", "CORRECTNESS", 3, TIMES_BEST,
+		atLeast("hot-1x16", "CORRECTNESS", 4, TIMES_BEST,
 				ratio("hot-1x16", HotKey.PAIRS, Contestants.CORRECTNESS, Contestants.COMPETITORS));
 		for (Contestants ours : List.of(Contestants.EFFICIENCY, Contestants.CORRECTNESS)) {
 			atMost("hot-1x16", ours.name() + ", p99 of the wait", 0.2, TIMES_BEST,
@@ -115,7 +119,7 @@ final class Targets {
 	}
 
 	private void wholeJob() {
-		wholeJob(JobContestants.CORRECTNESS, JobContestants.REDISSON, 1.1, 1.3, 1.6, 1.0, 1.2, 1.1);
+		wholeJob(JobContestants.CORRECTNESS, JobContestants.REDISSON, 1.1, 1.3, 1.6, 1.0, 1.2, 1.2);
 		wholeJob(JobContestants.TRANSACTION, JobContestants.ADVISORY, 0.8, 0.8, 0.8, 0.95, 0.8, 0.95);
 		wholeJob(JobContestants.LOCKED_TRANSACTION, JobContestants.CORRECTNESS, 0.95, 0.95, 0.95, 0.95, 0.95, 0.95);
 		String waiters = JobScenario.WAITERS.title();
@@ -157,9 +161,14 @@ final class Targets {
 		atMost("aspect", "annotation less template", 500, " bytes",
 				(results) -> subtract(results.median("aspect", Aspect.ANNOTATION, Aspect.ALLOCATED),
 						results.median("aspect", Aspect.TEMPLATE, Aspect.ALLOCATED)));
-		atMost("start-up", "with the starter", 150, " ms more",
-				(results) -> subtract(results.median("start-up", StartUp.WITH, StartUp.TIME),
-						results.median("start-up", StartUp.WITHOUT, StartUp.TIME)));
+	}
+
+	private void startUp(String ours) {
+		add(StartUp.ID, ours, false, 1.07, " x ShedLock", (results) -> results.find(StartUp.ID, ours, StartUp.TIME)
+			.flatMap((rounds) -> results.find(StartUp.ID, StartUp.SHEDLOCK, StartUp.TIME).map(rounds::dividedBy)));
+		atMost(StartUp.ID, ours, 450, " classes more than ShedLock",
+				(results) -> subtract(results.median(StartUp.ID, ours, StartUp.CLASSES),
+						results.median(StartUp.ID, StartUp.SHEDLOCK, StartUp.CLASSES)));
 	}
 
 	private void atLeast(String workload, String what, double limit, String unit,
