@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -24,13 +25,16 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.assumption.OnMistake;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.jdbc.LockTraces;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -40,10 +44,15 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * property names their backend, and the database has traces of a different one.
  *
  * @param lockDatabase where the backend 'jdbc' would have its table
+ * @param running the search that continues in the background, if there is one
  */
 record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties, String namespace, LockTables tables,
-		Supplier<Optional<DataSource>> lockDatabase,
-		LockMistakes mistakes) implements SmartInitializingSingleton, AopInfrastructureBean {
+		Supplier<Optional<DataSource>> lockDatabase, LockMistakes mistakes,
+		AtomicReference<CompletableFuture<?>> running)
+		implements
+			SmartInitializingSingleton,
+			DisposableBean,
+			AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(BackendMoveCheck.class);
 
@@ -63,6 +72,15 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 		}
 		if (!searches.isEmpty()) {
 			run(searches);
+		}
+	}
+
+	/** A pool that is closed while the search starts it would keep its connections. */
+	@Override
+	public void destroy() {
+		CompletableFuture<?> search = this.running.get();
+		if (search != null) {
+			await(search, CONNECTION_WAIT);
 		}
 	}
 
@@ -134,13 +152,19 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 				logger.debug("The database does not tell where the locks have been", ex);
 				return Optional.empty();
 			});
-		if (await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
+		if (canStopApplication() && await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
 				&& await(found, this.properties.jdbc().timeout())) {
 			found.join().ifPresent(this::report);
 		}
 		else {
-			var unused = found.thenAccept((move) -> move.ifPresent(this::reportAfterStartup));
+			this.running.set(found.thenAccept((move) -> move.ifPresent(this::reportAfterStartup)));
 		}
+	}
+
+	/** The start does not wait for a warning. An application's own bean may fail too. */
+	private boolean canStopApplication() {
+		return this.properties.onMistake() == OnMistake.FAIL
+				|| !this.beanFactory.containsBean("distributedLockMistakes");
 	}
 
 	private static boolean await(CompletableFuture<?> future, Duration timeout) {

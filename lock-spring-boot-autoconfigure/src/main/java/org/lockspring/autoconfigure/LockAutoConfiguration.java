@@ -29,6 +29,7 @@ import org.lockspring.redis.RedisLockBackend;
 import reactor.core.publisher.Flux;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -48,6 +49,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.ConfigurationCondition;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -186,6 +188,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean
 	NamedLocks distributedLockNamedLocks(LockBackends backends, LockSettings settings,
 			ObjectProvider<LeaseParticipant> participants) {
@@ -193,6 +196,7 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean
 	LockRegistry distributedLockRegistry(LockOperations operations) {
 		return new LockRegistry(operations, LockMode.EFFICIENCY);
@@ -285,8 +289,14 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 		@Override
 		public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-			return Objects.requireNonNull(context.getBeanFactory())
-				.getBeanNamesForAnnotation(LockRedisConnectionFactory.class).length > 0;
+			ListableBeanFactory beans = Objects.requireNonNull(context.getBeanFactory());
+			// A search by annotation would introspect every bean
+			for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, true, false)) {
+				if (beans.findAnnotationOnBean(name, LockRedisConnectionFactory.class, false) != null) {
+					return true;
+				}
+			}
+			return false;
 		}
 
 	}

@@ -32,6 +32,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.RequestContextHolder;
@@ -54,6 +55,7 @@ import org.springframework.web.servlet.DispatcherServlet;
 public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean
 	SenderLocks distributedLockSenderLocks(LockSettings settings, ObjectProvider<LeaseParticipant> participants) {
 		return senderLocks(settings, participants, null);
@@ -71,6 +73,7 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 	static class Mvc implements AopInfrastructureBean {
 
 		@Bean
+		@Lazy
 		@ConditionalOnMissingBean
 		SenderLocks distributedLockRequestSenderLocks(LockSettings settings,
 				ObjectProvider<LeaseParticipant> participants) {

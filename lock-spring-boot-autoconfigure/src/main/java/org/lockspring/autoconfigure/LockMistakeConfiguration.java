@@ -2,6 +2,7 @@ package org.lockspring.autoconfigure;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 
 import javax.sql.DataSource;
 
@@ -76,7 +77,7 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 			return new BackendMoveCheck(beanFactory, properties, settings.namespace(), tables,
 					() -> Optional.ofNullable(lockDataSource.getIfUnique())
 						.or(() -> Optional.ofNullable(dataSource.getIfUnique())),
-					mistakes);
+					mistakes, new AtomicReference<>());
 		}
 
 	}

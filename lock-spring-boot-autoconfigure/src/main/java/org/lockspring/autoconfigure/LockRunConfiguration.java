@@ -22,6 +22,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -52,6 +53,7 @@ class LockRunConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
+	@Lazy
 	@ConditionalOnMissingBean
 	LockRuns distributedLockRuns(RunStore store, LockSettings settings, SharingProperties sharing) {
 		return new LockRuns(store, settings, sharing.otherNamespaces());

@@ -27,16 +27,23 @@ import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.mockito.ArgumentMatchers.anyString;
+import static org.mockito.BDDMockito.willAnswer;
+import static org.mockito.Mockito.spy;
 
 /** Locks that move to another store because the class path has changed. */
 @UsesServer({ "h2", "redis" })
@@ -62,15 +69,21 @@ class BackendMoveTests {
 
 	private static List<String> reports(ApplicationContextRunner runner, String... properties) {
 		List<String> reports = new ArrayList<>();
-		runner.withPropertyValues(properties).run((context) -> reports.addAll(ReportedMistakes.of(context)));
+		runner.withPropertyValues(properties).run((context) -> reports.addAll(afterSearch(context)));
 		return reports;
+	}
+
+	private static List<String> afterSearch(AssertableApplicationContext context) {
+		context.getBeanProvider(BackendMoveCheck.class)
+			.ifAvailable((check) -> Optional.ofNullable(check.running().get()).ifPresent(CompletableFuture::join));
+		return ReportedMistakes.of(context);
 	}
 
 	@Test
 	void addingRedisIsReportedAndStillMovesTheLocks() {
 		lock(this.withDatabase, LockMode.EFFICIENCY);
 		this.withRedis.run((context) -> {
-			assertThat(ReportedMistakes.of(context)).singleElement()
+			assertThat(afterSearch(context)).singleElement()
 				.asString()
 				.contains("now in 'redis'", "had them in 'jdbc'",
 						"set lock.efficiency.backend=jdbc and lock.correctness.backend=jdbc",
@@ -155,6 +168,26 @@ class BackendMoveTests {
 			started.complete(null);
 			await().until(() -> ReportedMistakes.of(context).size() == 1);
 		});
+	}
+
+	@Test
+	void startDoesNotWaitForAWarning() throws SQLException {
+		lock(this.withDatabase, LockMode.EFFICIENCY);
+		CompletableFuture<Void> started = new CompletableFuture<>();
+		Connection connection = spy(this.database.getConnection());
+		willAnswer((call) -> {
+			started.join();
+			return call.callRealMethod();
+		}).given(connection).prepareStatement(anyString());
+		this.database = new SingleConnectionDataSource(connection, true);
+		// A start that waited would wait for ever, since the connection succeeds
+		assertTimeoutPreemptively(Duration.ofMinutes(2),
+				() -> this.withRedis.withPropertyValues("lock.tables.initialize=never", "lock.jdbc.timeout=1h")
+					.run((context) -> {
+						assertThat(ReportedMistakes.of(context)).isEmpty();
+						started.complete(null);
+						assertThat(afterSearch(context)).hasSize(1);
+					}));
 	}
 
 	@Test
