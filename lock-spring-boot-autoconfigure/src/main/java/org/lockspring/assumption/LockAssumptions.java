@@ -3,7 +3,6 @@ package org.lockspring.assumption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +25,7 @@ import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -57,6 +57,9 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	});
 
 	private volatile List<Result> results = List.of();
+
+	/** Only the thread of the checks uses them. */
+	private List<Result> logged = List.of();
 
 	/**
 	 * Create an instance that does not check anything yet.
@@ -129,8 +132,8 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	}
 
 	/**
-	 * Begin to check the assumptions, and log the results: all of them after the first
-	 * check, and changes later.
+	 * Begin to check the assumptions. One that becomes {@linkplain #unmet() unmet} is a
+	 * WARN, and its recovery an INFO. The full list is logged at DEBUG.
 	 */
 	public void start() {
 		if (this.interval.isZero()) {
@@ -153,35 +156,52 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 
 	/**
 	 * Return the assumptions that do not hold, unless the user has chosen to ignore them.
+	 * {@linkplain Result#advisory() Advisory} ones count only with
+	 * {@link UnmetAssumptions#FAIL}.
 	 * @return results of the latest check
 	 */
 	public List<Result> unmet() {
-		return (this.reaction == UnmetAssumptions.IGNORE) ? List.of()
-				: this.results.stream().filter(Result::isBroken).toList();
+		return this.results.stream().filter(this::isUnmet).toList();
+	}
+
+	private boolean isUnmet(Result result) {
+		return result.isBroken() && switch (this.reaction) {
+			case WARN -> !result.advisory();
+			case FAIL -> true;
+			case IGNORE -> false;
+		};
 	}
 
 	private void checkAndLog() {
 		try {
-			Map<String, Boolean> before = new HashMap<>();
-			this.results.forEach((result) -> before.put(result.source() + result.statement(), result.isBroken()));
-			List<Result> changed = check().stream()
-				.filter((result) -> !Boolean.valueOf(result.isBroken())
-					.equals(before.get(result.source() + result.statement())))
-				.toList();
-			if (changed.isEmpty()) {
-				return;
+			List<Result> before = this.logged;
+			this.logged = check();
+			Set<String> wasUnmet = before.stream().filter(this::isUnmet).map(Result::id).collect(Collectors.toSet());
+			List<Result> broken = new ArrayList<>();
+			List<Result> repaired = new ArrayList<>();
+			for (Result result : this.logged) {
+				if (isUnmet(result) != wasUnmet.contains(result.id())) {
+					(isUnmet(result) ? broken : repaired).add(result);
+				}
 			}
-			String message = "Locks rest on these assumptions:" + describe(changed);
-			if (this.reaction != UnmetAssumptions.IGNORE && changed.stream().anyMatch(Result::isBroken)) {
-				logger.warn(message);
+			if (logger.isDebugEnabled() && !states(before).equals(states(this.logged))) {
+				logger.debug("Locks rest on these assumptions:" + describe(this.logged));
 			}
-			else {
-				logger.info(message);
+			if (!broken.isEmpty()) {
+				logger.warn("Locks rest on assumptions that do not hold:" + describe(broken));
+			}
+			if (!repaired.isEmpty()) {
+				logger.info("These assumptions of the locks no longer need attention:" + describe(repaired));
 			}
 		}
 		catch (RuntimeException ex) {
 			logger.debug("The assumptions of the locks could not be checked", ex);
 		}
+	}
+
+	/** The evidence is left out, because it may change with every check. */
+	private static List<String> states(List<Result> results) {
+		return results.stream().map((result) -> result.id() + result.state()).toList();
 	}
 
 	/** Check all assumptions. Those that two modes share appear once. */
@@ -241,30 +261,53 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	 * @param evidence what was seen, or why nothing could be
 	 * @param risks what can happen in each mode if it does not hold
 	 * @param remedy what the operator can type to make it hold
+	 * @param advisory whether another assumption that holds makes up for this one
 	 */
 	public record Result(String source, String statement, Finding finding, String evidence, Map<LockMode, String> risks,
-			String remedy) {
+			String remedy, boolean advisory) {
+
+		/**
+		 * Create the result for an assumption on which a promise depends.
+		 * @param source the store or guard that states the assumption
+		 * @param statement what must hold
+		 * @param finding whether it does
+		 * @param evidence what was seen, or why nothing could be
+		 * @param risks what can happen in each mode if it does not hold
+		 * @param remedy what the operator can type to make it hold
+		 */
+		public Result(String source, String statement, Finding finding, String evidence, Map<LockMode, String> risks,
+				String remedy) {
+			this(source, statement, finding, evidence, risks, remedy, false);
+		}
 
 		private Result(String source, Assumption assumption, Map<LockMode, String> risks) {
 			this(source, assumption.statement(), assumption.finding(), assumption.evidence(), risks,
-					assumption.remedy());
+					assumption.remedy(), assumption.advisory());
 		}
 
 		private Result withRisks(Map<LockMode, String> risks) {
-			return new Result(this.source, this.statement, this.finding, this.evidence, risks, this.remedy);
+			return new Result(this.source, this.statement, this.finding, this.evidence, risks, this.remedy,
+					this.advisory);
 		}
 
 		boolean isBroken() {
 			return this.finding == Finding.VIOLATED;
 		}
 
-		private String describe() {
-			String state = switch (this.finding) {
+		private String id() {
+			return this.source + this.statement;
+		}
+
+		private String state() {
+			return switch (this.finding) {
 				case HOLDS -> "holds  ";
-				case VIOLATED -> "BROKEN ";
+				case VIOLATED -> this.advisory ? "advice " : "BROKEN ";
 				case UNCHECKED -> "unknown";
 			};
-			String line = "\n  %s  %s: %s%s".formatted(state, this.source, this.statement,
+		}
+
+		private String describe() {
+			String line = "\n  %s  %s: %s%s".formatted(state(), this.source, this.statement,
 					this.evidence.isEmpty() ? "" : " (" + this.evidence + ")");
 			String risk = this.risks.entrySet()
 				.stream()

@@ -8,12 +8,14 @@ package org.lockspring.assumption;
 public enum UnmetAssumptions {
 
 	/**
-	 * The library logs a WARN, and the health of the locks is degraded.
+	 * The library logs a WARN, and the health of the locks is degraded. That is not so if
+	 * another assumption makes up for it.
 	 */
 	WARN,
 
 	/**
-	 * The same, and an application with locks for CORRECTNESS does not start.
+	 * The same for every assumption, and an application with locks for CORRECTNESS does
+	 * not start.
 	 */
 	FAIL,
 

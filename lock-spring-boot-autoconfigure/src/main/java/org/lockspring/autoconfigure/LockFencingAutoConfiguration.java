@@ -196,7 +196,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@ConditionalOnSwitch(name = { "spring.jpa.open-in-view", "lock.jpa.refresh" }, matchIfMissing = true)
 		LockStartCheck.Requirement distributedLockOpenInViewHint() {
 			return (mode, backend, methods) -> LogFactory.getLog(LockFencingAutoConfiguration.class)
-				.info(("%s use locks with mode = %s, and spring.jpa.open-in-view keeps one persistence context for a "
+				.debug(("%s use locks with mode = %s, and spring.jpa.open-in-view keeps one persistence context for a "
 						+ "whole web request. Entities that a request has read before it acquired the lock are read "
 						+ "again, with one query for each type and loaded collection. "
 						+ "Set spring.jpa.open-in-view=false to avoid these queries")

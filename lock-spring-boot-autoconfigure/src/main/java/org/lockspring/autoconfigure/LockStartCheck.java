@@ -3,18 +3,20 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 import java.util.stream.Stream;
 
+import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockSettings;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.Gap;
 import org.lockspring.internal.GapListener;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -28,7 +30,7 @@ import org.springframework.context.event.EventListener;
 record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBackends> backends,
 		ObjectProvider<FencingGuard> guards, ObjectProvider<LockStartCheck.Requirement> requirements,
 		ObjectProvider<LockAssumptions> assumptions,
-		BeanFactory beanFactory) implements SmartInitializingSingleton, AopInfrastructureBean {
+		ListableBeanFactory beanFactory) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	@Override
 	public void afterSingletonsInstantiated() {
@@ -51,6 +53,12 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 				.forEach(available::use);
 			available.require();
 		});
+		LockBackends stores = this.backends.getIfAvailable();
+		LockSettings settings = this.beanFactory.getBeanProvider(LockSettings.class).getIfUnique();
+		if (stores != null && settings != null) {
+			LogFactory.getLog(LockSummary.class)
+				.info(LockSummary.describe(settings.namespace(), stores, this.beanFactory));
+		}
 	}
 
 	/** A guess, because the methods may fence by hand. */

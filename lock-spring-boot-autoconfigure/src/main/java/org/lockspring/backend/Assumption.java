@@ -12,9 +12,24 @@ import org.lockspring.LockMode;
  * add
  * @param risk what can happen in the mode of the lock if it does not hold; may be empty
  * @param remedy what the operator can type to make it hold; may be empty
+ * @param advisory whether another assumption that holds makes up for this one, so that no
+ * promise depends on it at present
  * @since 0.1.0
  */
-public record Assumption(String statement, Finding finding, String evidence, String risk, String remedy) {
+public record Assumption(String statement, Finding finding, String evidence, String risk, String remedy,
+		boolean advisory) {
+
+	/**
+	 * Create an assumption on which a promise depends.
+	 * @param statement what must hold
+	 * @param finding whether it does
+	 * @param evidence what was seen, or why nothing could be
+	 * @param risk what can happen if it does not hold
+	 * @param remedy what the operator can type to make it hold
+	 */
+	public Assumption(String statement, Finding finding, String evidence, String risk, String remedy) {
+		this(statement, finding, evidence, risk, remedy, false);
+	}
 
 	/**
 	 * Return an assumption that cannot be checked from here.
@@ -47,7 +62,7 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 	 */
 	public Assumption withEvidence(@Nullable Boolean holds, String evidence) {
 		Finding result = (holds == null) ? Finding.UNCHECKED : holds ? Finding.HOLDS : Finding.VIOLATED;
-		return new Assumption(this.statement, result, evidence, this.risk, this.remedy);
+		return new Assumption(this.statement, result, evidence, this.risk, this.remedy, this.advisory);
 	}
 
 	/**
@@ -57,7 +72,18 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 	 * @return another assumption
 	 */
 	public Assumption withRisk(String risk, String remedy) {
-		return new Assumption(this.statement, this.finding, this.evidence, risk, remedy);
+		return new Assumption(this.statement, this.finding, this.evidence, risk, remedy, this.advisory);
+	}
+
+	/**
+	 * Return this assumption as one of two, either of which keeps the promise.
+	 * @param other the other assumption
+	 * @return an assumption that is {@linkplain #advisory() advisory} if the other one is
+	 * known to hold
+	 */
+	public Assumption orElse(Assumption other) {
+		return new Assumption(this.statement, this.finding, this.evidence, this.risk, this.remedy,
+				other.finding == Finding.HOLDS);
 	}
 
 	/**

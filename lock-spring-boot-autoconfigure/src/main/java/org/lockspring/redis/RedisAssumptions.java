@@ -70,8 +70,9 @@ final class RedisAssumptions {
 			assumptions.add(noRestart(info, mode));
 		}
 		else {
-			assumptions.add(durableCounters(info));
-			assumptions.add(clock());
+			Assumption clock = clock();
+			assumptions.add(durableCounters(info).orElse(clock));
+			assumptions.add(clock);
 		}
 		assumptions.add(noFailover(info, mode));
 		if (info.failure().equals(BEHIND_PROXY)) {

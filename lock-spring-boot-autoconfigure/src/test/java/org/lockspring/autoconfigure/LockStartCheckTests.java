@@ -4,6 +4,7 @@ import java.util.List;
 
 import javax.sql.DataSource;
 
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.InvalidLockDefinitionException;
@@ -16,6 +17,7 @@ import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
@@ -23,6 +25,8 @@ import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfigurat
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -48,6 +52,13 @@ class LockStartCheckTests {
 		.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
 				DataSourceTransactionManagerAutoConfiguration.class, TransactionAutoConfiguration.class))
 		.withPropertyValues("spring.datasource.generate-unique-name=true");
+
+	private final LoggingSystem logging = LoggingSystem.get(getClass().getClassLoader());
+
+	@AfterEach
+	void restoreTheLog() {
+		this.logging.setLogLevel(LockAssumptions.class.getName(), null);
+	}
 
 	@Test
 	void correctnessWithoutTheTableFailsTheStartAndNamesTheStatement() {
@@ -116,7 +127,7 @@ class LockStartCheckTests {
 	}
 
 	@Test
-	void assumptionsAreLoggedInOneBlockAfterTheStartAndAgainWhenTheyChange(CapturedOutput output) {
+	void onlyBrokenAssumptionsAreLoggedAfterTheStartAndAgainWhenTheyRecover(CapturedOutput output) {
 		try (RedisServer cache = RedisServer.start("maxmemory 100mb", "maxmemory-policy allkeys-lru")) {
 			this.withDatabase
 				.withPropertyValues("spring.data.redis.port=" + cache.port(), "lock.assumptions.interval=100ms")
@@ -124,13 +135,13 @@ class LockStartCheckTests {
 				.withBean(Efficient.class)
 				.run((context) -> {
 					context.publishEvent(ready(context));
-					await().until(() -> output.getOut().contains("fencing guard: Transactions read"));
+					await().until(() -> output.getOut().contains("BROKEN"));
 					assertThat(warnings(output)).hasSize(1);
 					assertThat(output.getOut()).containsOnlyOnce("allkeys-lru")
-						.containsOnlyOnce("Locks rest on these assumptions")
+						.containsOnlyOnce("Locks rest on assumptions that do not hold")
+						.doesNotContain("holds    ", "unknown  ", "appendonly")
 						.contains("BROKEN   redis: Redis does not evict lock entries",
-								"fix: redis-cli CONFIG SET maxmemory-policy noeviction",
-								"holds    fencing guard: The table lock_fence can be used");
+								"fix: redis-cli CONFIG SET maxmemory-policy noeviction");
 					cache.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
 					await().until(() -> output.getOut().contains("holds    redis: Redis does not evict lock entries"));
 					assertThat(warnings(output)).hasSize(1);
@@ -162,7 +173,8 @@ class LockStartCheckTests {
 	}
 
 	@Test
-	void unmetAssumptionsCanBeIgnored(CapturedOutput output) {
+	void unmetAssumptionsCanBeIgnoredAndAreListedAtDebug(CapturedOutput output) {
+		this.logging.setLogLevel(LockAssumptions.class.getName(), LogLevel.DEBUG);
 		this.withDatabase.withPropertyValues("lock.correctness.unmet-assumptions=ignore")
 			.withBean(Correct.class)
 			.run((context) -> {
@@ -171,9 +183,84 @@ class LockStartCheckTests {
 				await().until(() -> !assumptions.latest().isEmpty());
 				assertThat(assumptions.latest()).anyMatch((result) -> result.finding() == Finding.VIOLATED);
 				assertThat(assumptions.unmet()).isEmpty();
-				await().until(() -> output.getOut().contains("BROKEN"));
+				await().until(() -> output.getOut().contains("holds    fencing guard: The table lock_fence can"));
 				assertThat(warnings(output)).isEmpty();
 			});
+	}
+
+	@Test
+	void healthyApplicationOnADefaultRedisLogsOneLine(CapturedOutput output) {
+		this.withDatabase.withPropertyValues("spring.application.name=shop", "lock.assumptions.interval=10ms")
+			.withBean(Correct.class)
+			.withBean(Efficient.class)
+			.run((context) -> {
+				LockAssumptions assumptions = checkedTwice(context);
+				assertThat(output.getOut().lines().filter((line) -> line.contains(" o.l."))).singleElement()
+					.asString()
+					.contains(" INFO ")
+					.endsWith("Locks in namespace 'shop': EFFICIENCY in 'redis', CORRECTNESS in 'redis'. "
+							+ "Fenced under CORRECTNESS: JDBC transactions");
+				assertThat(assumptions.unmet()).isEmpty();
+				assertThat(assumptions.latest()).filteredOn((result) -> result.finding() == Finding.VIOLATED)
+					.singleElement()
+					.matches((result) -> result.advisory() && result.evidence().equals("appendonly is no"));
+			});
+	}
+
+	@Test
+	void redisWithoutPersistenceIsAWarningIfItsClockCannotBeChecked(CapturedOutput output) {
+		try (RedisServer server = RedisServer.start("rename-command TIME NOW")) {
+			this.withDatabase
+				.withPropertyValues("spring.data.redis.port=" + server.port(), "lock.assumptions.interval=10ms")
+				.withBean(Correct.class)
+				.run((context) -> {
+					assertThat(checkedTwice(context).unmet()).extracting(LockAssumptions.Result::evidence)
+						.containsExactly("appendonly is no");
+					assertThat(warnings(output)).hasSize(1);
+					assertThat(output.getOut()).contains("fix: redis-cli CONFIG SET appendonly yes");
+				});
+		}
+	}
+
+	@Test
+	void adviceIsUnmetIfUnmetAssumptionsFail(CapturedOutput output) {
+		this.withDatabase
+			.withPropertyValues("lock.correctness.unmet-assumptions=fail", "lock.assumptions.interval=10ms")
+			.run((context) -> {
+				context.getBean(LockAssumptions.class).use(LockMode.CORRECTNESS);
+				assertThat(checkedTwice(context).unmet()).singleElement().matches(LockAssumptions.Result::advisory);
+				assertThat(warnings(output)).hasSize(1);
+			});
+	}
+
+	@Test
+	void summarySaysIfNothingIsFencedOrTheTransactionIsTheLock(CapturedOutput output) {
+		this.withoutDatabase.run((context) -> assertThat(output).contains("Fenced under CORRECTNESS: nothing"));
+		this.withDatabase.withPropertyValues("lock.correctness.backend=transaction")
+			.run((context) -> assertThat(output).contains("EFFICIENCY in 'redis', CORRECTNESS in 'transaction'. "
+					+ "Fenced under CORRECTNESS: the lock's own transaction"));
+	}
+
+	@Test
+	void entryPointsThatNothingUsesAreCreatedOnDemand() {
+		this.withDatabase.withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
+			.withBean(Efficient.class)
+			.run((context) -> {
+				context.getBean(Efficient.class).run();
+				for (String name : List.of("NamedLocks", "Registry", "Runs", "SenderLocks")) {
+					assertThat(context.getBeanFactory().containsSingleton("distributedLock" + name)).as(name).isFalse();
+					assertThat(context.getBean("distributedLock" + name)).isNotNull();
+				}
+			});
+	}
+
+	/** The first check has been logged when the second one has a result. */
+	private static LockAssumptions checkedTwice(ConfigurableApplicationContext context) {
+		context.publishEvent(ready(context));
+		LockAssumptions assumptions = context.getBean(LockAssumptions.class);
+		Object first = await().until(assumptions::latest, (results) -> !results.isEmpty()).get(0);
+		await().untilAsserted(() -> assertThat(assumptions.latest().get(0)).isNotSameAs(first));
+		return assumptions;
 	}
 
 	/** A client that an earlier test has left behind may log too. */

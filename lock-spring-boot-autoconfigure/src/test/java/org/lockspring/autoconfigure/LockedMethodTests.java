@@ -183,7 +183,7 @@ class LockedMethodTests {
 			await().until(() -> pods.stream().allMatch((pod) -> pod.get(Pod.class).ticks() >= 50));
 			assertThat(Pod.runs).hasValue(1);
 			assertThat(output.getOut().substring(before).lines())
-				.filteredOn((line) -> !line.contains("[lock-assumptions]"))
+				.filteredOn((line) -> !line.contains("Locks in namespace"))
 				.noneMatch((line) -> line.contains(" WARN ") || line.contains(" ERROR ") || line.contains(" o.l."));
 		}
 		finally {

@@ -75,6 +75,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 		properties = { "lock.efficiency.backend=memory", "lock.correctness.backend=memory", "lock.wait-time=20s",
 				"spring.datasource.generate-unique-name=true", "spring.datasource.hikari.connection-timeout=10000",
 				"spring.jpa.hibernate.ddl-auto=create",
+				"logging.level.org.lockspring.autoconfigure.LockFencingAutoConfiguration=debug",
 				"spring.jpa.properties.hibernate.cache.region.factory_class=org.lockspring.autoconfigure.LocalCache",
 				"spring.jpa.properties.hibernate.generate_statistics=true", "spring.data.redis.port=1" })
 class OpenInViewTests {
@@ -256,7 +257,7 @@ class OpenInViewTests {
 	}
 
 	@Test
-	void startupTellsWhatOpenInViewCosts(CapturedOutput output) {
+	void debugLogTellsWhatOpenInViewCosts(CapturedOutput output) {
 		assertThat(output).contains("spring.jpa.open-in-view=false", "AccountService#withdraw",
 				"AccountService#withdrawInEfficiency");
 	}
