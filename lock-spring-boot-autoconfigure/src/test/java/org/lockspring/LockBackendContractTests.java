@@ -18,9 +18,13 @@ import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.discovery.MethodSelector;
+import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
+import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.core.LauncherConfig;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -28,6 +32,7 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 import org.lockspring.DefectiveBackend.Defect;
 import org.lockspring.backend.LockBackend;
+
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 
@@ -73,12 +78,19 @@ class LockBackendContractTests {
 		LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
 			.selectors((defect == Defect.NONE) ? DiscoverySelectors.selectClass(DefectiveContract.class)
 					: method(defect.caughtBy()))
+			// They skip themselves, because this backend has no shared locks
+			.filters((PostDiscoveryFilter) (test) -> FilterResult.includedIf(!isOfSharedLocks(test)))
 			.configurationParameter("junit.jupiter.conditions.deactivate", "org.junit.*DisabledCondition")
 			.build();
 		SummaryGeneratingListener listener = new SummaryGeneratingListener();
 		LauncherFactory.create(LauncherConfig.builder().enableTestExecutionListenerAutoRegistration(false).build())
 			.execute(request, listener);
 		return listener.getSummary();
+	}
+
+	private static boolean isOfSharedLocks(TestDescriptor test) {
+		return test.getSource().orElse(null) instanceof MethodSource source
+				&& source.getJavaMethod().getDeclaringClass() == SharedLockContract.class;
 	}
 
 	private static MethodSelector method(String name) {
