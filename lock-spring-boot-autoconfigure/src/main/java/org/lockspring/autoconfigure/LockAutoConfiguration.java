@@ -29,7 +29,6 @@ import org.lockspring.redis.RedisLockBackend;
 import reactor.core.publisher.Flux;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -289,14 +288,8 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 		@Override
 		public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-			ListableBeanFactory beans = Objects.requireNonNull(context.getBeanFactory());
-			// A search by annotation would introspect every bean
-			for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, true, false)) {
-				if (beans.findAnnotationOnBean(name, LockRedisConnectionFactory.class, false) != null) {
-					return true;
-				}
-			}
-			return false;
+			return Objects.requireNonNull(context.getBeanFactory())
+				.getBeanNamesForAnnotation(LockRedisConnectionFactory.class).length > 0;
 		}
 
 	}
