@@ -16,7 +16,7 @@
 		<maven.install.skip>true</maven.install.skip>
 		<maven.deploy.skip>true</maven.deploy.skip>
 		<benchmarks.contestants/>
-		<benchmarks.hot.rounds>2</benchmarks.hot.rounds>
+		<benchmarks.rounds>3</benchmarks.rounds>
 		<benchmarks.job.jfr/>
 		<benchmarks.job.rounds/>
 		<benchmarks.job.scenarios/>
@@ -156,7 +156,7 @@
 								<classpath/>
 								<argument>-Dbenchmarks.only=${benchmarks.only}</argument>
 								<argument>-Dbenchmarks.contestants=${benchmarks.contestants}</argument>
-								<argument>-Dbenchmarks.hot.rounds=${benchmarks.hot.rounds}</argument>
+								<argument>-Dbenchmarks.rounds=${benchmarks.rounds}</argument>
 								<argument>-Dbenchmarks.job.jfr=${benchmarks.job.jfr}</argument>
 								<argument>-Dbenchmarks.job.rounds=${benchmarks.job.rounds}</argument>
 								<argument>-Dbenchmarks.job.scenarios=${benchmarks.job.scenarios}</argument>

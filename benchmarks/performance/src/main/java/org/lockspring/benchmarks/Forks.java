@@ -38,7 +38,7 @@ final class Forks {
 	private final TimeValue time;
 
 	Forks(boolean smoke) {
-		this.rounds = smoke ? 1 : 2;
+		this.rounds = smoke ? 1 : Integer.getInteger("benchmarks.rounds", 3);
 		this.iterations = smoke ? 1 : 2;
 		this.time = TimeValue.milliseconds(smoke ? 200 : 1000);
 		this.warmupTime = TimeValue.milliseconds(smoke ? 200 : 5000);

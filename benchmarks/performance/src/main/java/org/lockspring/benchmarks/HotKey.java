@@ -70,7 +70,7 @@ final class HotKey implements Workload {
 
 	@Override
 	public void run(Session session) throws Exception {
-		int rounds = session.smoke() ? 1 : Integer.getInteger("benchmarks.hot.rounds", 2);
+		int rounds = new Forks(session.smoke()).rounds();
 		for (int round = 0; round < rounds; round++) {
 			for (Contestants contestant : session.among(this.shared ? Contestants.READERS : Contestants.waiting())) {
 				session.redis().flush();
