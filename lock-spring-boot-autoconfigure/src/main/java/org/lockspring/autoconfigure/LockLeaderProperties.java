@@ -12,7 +12,7 @@ import org.springframework.util.StringUtils;
 /**
  * The properties of leader elections.
  *
- * @param participation Whether this instance takes part in elections. With "auto", it
+ * @param participation Whether this instance takes part in elections. With 'auto', it
  * stays out of those whose work it cannot do.
  * @param excluded Names of the elections that this instance stays out of.
  * @param firstElectionTimeout For how long after the start of an election calls wait for

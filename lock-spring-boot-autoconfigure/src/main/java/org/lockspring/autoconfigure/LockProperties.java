@@ -29,16 +29,18 @@ import org.springframework.util.StringUtils;
  *
  * @param enabled Whether locks are distributed. Otherwise, they exist only in the memory
  * of this process, and transactions are not fenced: for local development.
- * @param namespace Prefix of all names in the store. It separates the locks of
- * applications that share a store. Defaults to the application's name.
+ * @param namespace Prefix of all names in the store, up to 100 characters. Applications
+ * with the same namespace share their locks. Defaults to 'spring.application.name', or
+ * else to 'application'.
  * @param instanceName Name under which the store, messages and exceptions show the locks
- * of this process, in printable ASCII. Defaults to the names of the application and the
- * host, and the process id.
+ * of this process, in up to 180 printable ASCII characters. Defaults to the names of the
+ * application and the host, and the process id.
  * @param ttl Time to live of a lock that specifies none, from 10ms to 365d. A crashed
  * holder blocks other callers for this long.
  * @param waitTime Time to wait for a busy lock that specifies none, up to 24h. Zero means
  * a single attempt.
- * @param onLoss What happens to a running critical section when its lock is lost.
+ * @param onLoss What happens to running code when its lock is lost. 'flag' only
+ * invalidates the lease, and 'interrupt' also interrupts the thread.
  * @param renewal Settings of the renewal.
  * @param handOver Settings of the handover between threads of one process.
  * @param efficiency Settings of the mode EFFICIENCY.
@@ -125,7 +127,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * Settings of the renewal.
 	 *
 	 * @param maxHold Maximum time for which a lock is renewed, counted from its
-	 * acquisition.
+	 * acquisition. At least 'lock.ttl'.
 	 */
 	public record Renewal(@DefaultValue("1h") Duration maxHold) {
 
@@ -158,9 +160,11 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the mode EFFICIENCY.
 	 *
-	 * @param backend Backend that stores the locks. Defaults to the only available one.
-	 * @param onUnavailable What happens to a critical section when the store does not
-	 * respond.
+	 * @param backend Backend that stores the locks, except 'transaction', which needs
+	 * CORRECTNESS. Defaults to the only available one.
+	 * @param onUnavailable What happens to a call when the store is unavailable. With
+	 * 'run', a method or callback runs without its EFFICIENCY locks, and a warning is
+	 * logged. 'acquire' still throws.
 	 */
 	public record Efficiency(@Nullable LockBackendType backend, @DefaultValue("fail") OnUnavailable onUnavailable) {
 
@@ -172,7 +176,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * @param backend Backend that stores the locks and issues the fencing tokens.
 	 * Defaults to the only available one.
 	 * @param unmetAssumptions What happens when an assumption behind the locks does not
-	 * hold.
+	 * hold. With 'fail', even an advisory one stops the startup if annotated methods use
+	 * CORRECTNESS. With 'ignore', there is no warning and no DEGRADED health.
 	 */
 	public record Correctness(@Nullable LockBackendType backend,
 			@DefaultValue("warn") UnmetAssumptions unmetAssumptions) {
@@ -212,6 +217,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * outside.
 	 * @param selfInvocation What happens at startup if a class calls one of its own
 	 * annotated methods on 'this', so that the method runs without its lock.
+	 * 'lock.on-mistake=fail' turns 'warn' into 'fail'.
 	 */
 	public record Annotation(@DefaultValue("proxy") AdviceMode mode,
 			@DefaultValue("" + DistributedLockBeanPostProcessor.DEFAULT_ORDER) int order,
@@ -226,7 +232,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * guard before the critical section runs. Otherwise, a late write of an older holder
 	 * can change data that the critical section has read before its first transaction.
 	 * @param claimTimeout Time to wait for the open transactions of older holders,
-	 * rounded up to seconds.
+	 * rounded up to seconds. On H2, its LOCK_TIMEOUT limits each statement.
 	 * @param heal Whether to raise the counter of a store that has lost it, and to
 	 * acquire the lock again. Each acquisition then claims its token before the method
 	 * runs.
@@ -301,7 +307,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * Settings of work that is done once.
 	 *
 	 * @param retention Time for which a run is remembered after the end of its period.
-	 * Work that is done only once has no such end, and is never forgotten.
+	 * The records of 'forever' are never deleted.
 	 */
 	public record Once(@DefaultValue("90d") Duration retention) {
 
@@ -324,14 +330,16 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * 'redis://user:password@host:6379' or 'rediss://host:6379'. All applications that
 	 * share locks must list the same servers in the same way.
 	 * @param quorum Number of servers that must grant a lock. Defaults to the majority. A
-	 * larger quorum tolerates servers that have lost their memory.
+	 * larger quorum tolerates servers that have lost their data.
 	 * @param nodeTimeout Time to wait for the response of one server. It should be much
 	 * shorter than every ttl.
-	 * @param quarantine Time for which a server that may have lost its memory grants no
-	 * locks. It must be at least the largest ttl, and longer than the clock skew between
-	 * the servers.
-	 * @param bootstrap Whether the servers skip the quarantine if all of them are new.
-	 * @param confirm Whether every acquisition takes a second round.
+	 * @param quarantine Time for which a server that may have lost its data grants no
+	 * locks. It must be at least 2s and the largest ttl, and longer than the clock skew
+	 * between the servers.
+	 * @param bootstrap Whether the servers skip the quarantine if all of them are new. A
+	 * restarted server is new too, so set this for the first start only.
+	 * @param confirm Whether every CORRECTNESS acquisition takes a second round, which
+	 * proves without a clock that the caller owned a quorum.
 	 * @param ssl Settings of TLS.
 	 */
 	public record Redlock(@DefaultValue List<String> nodes, @Nullable Integer quorum,
@@ -436,7 +444,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * Settings of TLS.
 	 *
 	 * @param bundle Name of the SSL bundle. If it is set, all connections use TLS.
-	 * Otherwise, only addresses with 'https' or 'rediss' do, and the JVM decides which
+	 * Otherwise, only addresses with a TLS scheme do, and the JVM decides which
 	 * certificates to trust.
 	 */
 	public record Ssl(@Nullable String bundle) {

@@ -13,7 +13,10 @@ class TableScript implements AopInfrastructureBean {
 	 */
 	private String schema;
 
-	/** Value of the placeholder @@platform@@ in that location. Detected by default. */
+	/**
+	 * Value of the placeholder @@platform@@ in the script's location. Detected by
+	 * default.
+	 */
 	private @Nullable String platform;
 
 	/** Whether to create the table. Defaults to 'lock.tables.initialize'. */
