@@ -295,7 +295,7 @@
 			</properties>
 		</profile>
 		<profile>
-			<!-- Builds all files of a release: see docs/releasing.md -->
+			<!-- Builds all files of a release: see docs/internals/releasing.md -->
 			<id>release</id>
 			<properties>
 				<skipTests>true</skipTests>

@@ -1,4 +1,4 @@
-# Alerts for the metrics that operations.md describes. Adapt the limits to your locks.
+# Alerts for the metrics that docs/reference/operations.md describes. Adapt the limits to your locks.
 groups:
   - name: distributed-locks
     rules:

@@ -515,7 +515,7 @@
 						</goals>
 					</execution>
 					<execution>
-						<!-- For the authors of dialects: see docs/databases.md -->
+						<!-- For the authors of dialects: see docs/reference/databases.md -->
 						<id>sql-contract</id>
 						<goals>
 							<goal>test-jar</goal>
@@ -528,7 +528,7 @@
 						</configuration>
 					</execution>
 					<execution>
-						<!-- For the authors of backends: see docs/custom-backend.md and BackendContractJarTests -->
+						<!-- For the authors of backends: see docs/internals/custom-backend.md and BackendContractJarTests -->
 						<id>backend-contract</id>
 						<goals>
 							<goal>test-jar</goal>

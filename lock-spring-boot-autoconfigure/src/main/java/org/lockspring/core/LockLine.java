@@ -35,8 +35,8 @@ import org.lockspring.fencing.FencingToken;
  * <p>
  * This is a state machine without a thread, a clock, or a store. {@link #on} takes an
  * event and the time, and returns the effects that {@link LockLines} carries out. The
- * diagram in {@code docs/architecture.md} shows the {@linkplain State states}. All times
- * are nanoseconds of one monotonic clock that starts near zero.
+ * diagram in {@code docs/internals/architecture.md} shows the {@linkplain State states}.
+ * All times are nanoseconds of one monotonic clock that starts near zero.
  * <p>
  * Readers wait in the same queue. Once they are admitted to a {@link Share}, each of them
  * holds, renews and leaves its lease in a line of its own, by the same rules.

@@ -132,7 +132,7 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 					"the library has dialects only for PostgreSQL, MySQL, MariaDB, H2, Oracle and SQL Server",
 					"If no lock protects data in it, set lock.fencing.jdbc.enabled=false, and keep the locks in "
 							+ "another backend. Otherwise, declare a SqlDialect bean, such as SqlDialect.standard(\""
-							+ product + "\"), and test it as docs/databases.md describes"));
+							+ product + "\"), and test it as docs/reference/databases.md describes"));
 	}
 
 }

@@ -286,7 +286,7 @@ public final class TransactionFence
 		FencingTokenRegressionException regression = new FencingTokenRegressionException(refusal.getResource(),
 				refusal.getPresented(), refusal.getNewest(),
 				"the store of the locks confirms that nobody has acquired the lock since, so it has lost its counter. "
-						+ "lock.fencing.heal=true raises the counter. docs/fencing.md describes what to do with "
+						+ "lock.fencing.heal=true raises the counter. docs/reference/fencing.md describes what to do with "
 						+ "a store whose tokens cannot be raised");
 		regression.addSuppressed(refusal);
 		return regression;

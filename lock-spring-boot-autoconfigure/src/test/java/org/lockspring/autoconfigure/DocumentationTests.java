@@ -9,12 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -29,10 +25,10 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
+import org.lockspring.manual.Manual;
 
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
 import org.springframework.boot.convert.ApplicationConversionService;
-import org.springframework.boot.json.JsonParserFactory;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
@@ -40,16 +36,18 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.FileSystemUtils;
+import org.springframework.util.StringUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Tests the examples and the links of the README and the pages in docs/, and compares the
- * table of properties with the code.
+ * Tests the examples of the README and the manual.
  */
 class DocumentationTests {
 
 	private static final Path EXAMPLES = Path.of("target/examples");
+
+	private static final Path BANK = Path.of("../docs/guide/bank.md");
 
 	private static final Pattern TYPE = Pattern.compile("(?m)^class (\\w+)");
 
@@ -60,21 +58,10 @@ class DocumentationTests {
 	private static final Pattern STATEMENT = Pattern
 		.compile("`(?:``sql\n)?((?:SELECT|UPDATE|DELETE)\\s[^`]*\\slock_[^`]*)`");
 
-	private static final Pattern LINK = Pattern.compile("]\\((?!http)([^)#]*)#?([^)]*)\\)");
-
-	private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
-
 	/**
-	 * The names in the first column. One that begins with a dot replaces the end of the
-	 * first one.
-	 */
-	private static final Pattern PROPERTIES = Pattern.compile("(?m)^\\| (`[^|]*`) \\|");
-
-	/**
-	 * Every example is a complete file, except on the pages about fencing and events:
-	 * other tests contain those, and run them. {@code .ci/quick-start} runs the README's.
-	 * The others and {@code example.Application} are one application, which the examples
-	 * that are tests start.
+	 * The complete classes and {@code example.Application} are one application, which the
+	 * examples that are tests start. The listeners need a broker, so other tests contain
+	 * them, and {@code .ci/quick-start} runs the bank.
 	 */
 	@Test
 	void javaExamplesCompileAndTheirTestsPass() throws Exception {
@@ -83,7 +70,11 @@ class DocumentationTests {
 		List<String> arguments = new ArrayList<>(
 				List.of("-proc:none", "-parameters", "-Xlint:deprecation,unchecked", "-d", EXAMPLES.toString()));
 		List<String> tests = new ArrayList<>();
+		List<String> elsewhere = blocks("java", Stream.of(Path.of("../docs/guide/events.md"), BANK));
 		for (String example : blocks("java")) {
+			if (isFragment(example) || elsewhere.contains(example)) {
+				continue;
+			}
 			String type = typeOf(example);
 			Path file = EXAMPLES.resolve(type + ".java");
 			assertThat(file).as("another example with the name of this class").doesNotExist();
@@ -121,9 +112,26 @@ class DocumentationTests {
 		return listener.getSummary();
 	}
 
+	@Test
+	void javaFragmentsAreCopiesOfTestedCode() {
+		List<String> sources = Stream.concat(Manual.files(Path.of("src/test/java"), ".java").stream(), Stream.of(BANK))
+			.map((file) -> StringUtils.trimAllWhitespace(Manual.read(file)))
+			.toList();
+		assertThat(blocks("java")).filteredOn(DocumentationTests::isFragment)
+			.isNotEmpty()
+			.allMatch(
+					(example) -> sources.stream()
+						.anyMatch((source) -> source.contains(StringUtils.trimAllWhitespace(example))),
+					"is part of a test");
+	}
+
+	private static boolean isFragment(String example) {
+		return !example.contains("import ");
+	}
+
 	/** The build has compiled these files with the tests. */
 	@Test
-	void kotlinExamplesAreTestedFiles() throws IOException {
+	void kotlinExamplesAreTestedFiles() {
 		for (String example : blocks("kotlin")) {
 			assertThat(Path.of("src/test/kotlin/example/kotlin", typeOf(example) + ".kt"))
 				.hasContent("package example.kotlin\n\n" + example);
@@ -152,7 +160,7 @@ class DocumentationTests {
 			properties.load(new StringReader(example));
 			examples.addAll(properties.entrySet());
 		}
-		for (Path page : pages()) {
+		for (Path page : Manual.pages()) {
 			INLINE_PROPERTY.matcher(Files.readString(page))
 				.results()
 				.forEach((property) -> examples.add(Map.entry(property.group(1), property.group(2))));
@@ -177,7 +185,7 @@ class DocumentationTests {
 					"org/lockspring/jdbc/schema-run-h2.sql")
 			.build();
 		try {
-			for (Path page : pages()) {
+			for (Path page : Manual.pages()) {
 				STATEMENT.matcher(Files.readString(page))
 					.results()
 					.forEach((statement) -> new JdbcTemplate(database).execute(statement.group(1)));
@@ -188,65 +196,23 @@ class DocumentationTests {
 		}
 	}
 
-	@Test
-	void linksLeadToFilesAndHeadings() throws IOException {
-		for (Path page : pages()) {
-			for (MatchResult link : LINK.matcher(Files.readString(page)).results().toList()) {
-				Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
-				assertThat(target).as("target of a link in %s", page).exists();
-				if (!link.group(2).isEmpty()) {
-					assertThat(anchors(target)).as("link from %s to %s", page, target).contains(link.group(2));
-				}
-			}
-		}
-	}
-
-	private static List<String> anchors(Path page) throws IOException {
-		return HEADING.matcher(Files.readString(page))
-			.results()
-			.map((heading) -> heading.group(1).toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
-			.toList();
-	}
-
-	@Test
-	void pageOfPropertiesIsComplete() throws IOException {
-		Set<String> documented = new TreeSet<>();
-		PROPERTIES.matcher(Files.readString(Path.of("../docs/properties.md"))).results().forEach((row) -> {
-			String[] names = row.group(1).replace("`", "").split(", ");
-			for (String name : names) {
-				documented.add(name.startsWith(".") ? names[0].substring(0, names[0].lastIndexOf('.')) + name : name);
-			}
-		});
-		assertThat(documented).isEqualTo(new TreeSet<>(properties().keySet()));
-	}
-
 	/** The names of the properties, and their types. */
-	@SuppressWarnings("unchecked")
-	private static Map<String, String> properties() throws IOException {
-		String metadata = Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
-		return ((List<Map<String, String>>) JsonParserFactory.getJsonParser().parseMap(metadata).get("properties"))
+	private static Map<String, String> properties() {
+		return Manual.properties()
 			.stream()
-			.collect(Collectors.toMap((property) -> property.get("name"), (property) -> property.get("type")));
+			.collect(Collectors.toMap((property) -> (String) property.get("name"),
+					(property) -> (String) property.get("type")));
 	}
 
-	private static List<Path> pages() throws IOException {
-		try (Stream<Path> docs = Files.list(Path.of("../docs"))) {
-			return Stream.concat(Stream.of(Path.of("../README.md"), Path.of("../CONTRIBUTING.md")), docs)
-				.filter((page) -> page.toString().endsWith(".md"))
-				.toList();
-		}
+	private static List<String> blocks(String language) {
+		return blocks(language, Manual.pages().stream());
 	}
 
-	private static List<String> blocks(String language) throws IOException {
+	private static List<String> blocks(String language, Stream<Path> pages) {
 		Pattern block = Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$");
-		List<String> blocks = new ArrayList<>();
-		for (Path page : pages()) {
-			boolean runElsewhere = page.endsWith("../README.md")
-					|| page.getFileName().toString().matches("(fencing.*|events)[.]md");
-			if (!language.equals("java") || !runElsewhere) {
-				block.matcher(Files.readString(page)).results().forEach((match) -> blocks.add(match.group(1)));
-			}
-		}
+		List<String> blocks = pages.flatMap((page) -> block.matcher(Manual.read(page)).results())
+			.map((match) -> match.group(1))
+			.toList();
 		assertThat(blocks).isNotEmpty();
 		return blocks;
 	}

@@ -1,10 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,6 +10,7 @@ import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.leader.LeadershipGrantedEvent;
+import org.lockspring.testing.Examples;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +29,7 @@ import org.springframework.stereotype.Component;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** Runs the code of docs/leader.md. */
+/** Runs the leaders of docs/guide/jobs.md and docs/reference/leader.md. */
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderGuideTests {
 
@@ -53,20 +51,8 @@ class LeaderGuideTests {
 
 	@Test
 	void codeIsThatOfTheGuide() throws IOException {
-		List<String> code = lines("src/test/java/" + getClass().getName().replace('.', '/') + ".java");
-		boolean inside = false;
-		for (String line : lines("../docs/leader.md")) {
-			if (line.startsWith("```")) {
-				inside = !inside;
-			}
-			else if (inside && !line.startsWith("//")) {
-				assertThat(code).contains(line.replaceFirst("^class", "static class"));
-			}
-		}
-	}
-
-	private static List<String> lines(String file) throws IOException {
-		return Files.readAllLines(Path.of(file)).stream().map(String::strip).toList();
+		Examples.requireIn(LeaderGuideTests.class, "guide/jobs.md", "Run work on a leader");
+		Examples.requireIn(LeaderGuideTests.class, "reference/leader.md", "In code");
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -22,7 +22,7 @@ import org.springframework.context.annotation.Import;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-/** Tests the statements of docs/testing.md about locks in memory. */
+/** Tests the statements of docs/guide/testing.md about locks in memory. */
 @SpringBootTest(classes = TestingGuideTests.Application.class, properties = { "spring.data.redis.port=1",
 		"lock.efficiency.backend=memory", "lock.correctness.backend=memory" })
 class TestingGuideTests {

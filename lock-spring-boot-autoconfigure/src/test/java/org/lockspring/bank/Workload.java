@@ -34,7 +34,7 @@ final class Workload {
 		assertThat(bank.violations()).as("without faults").isEmpty();
 		List<String> plain = outcomes.of(Call::readsNothingBeforeItsLastLock);
 		if (bank.isMySql() && bank.hasLeases()) {
-			// A gap lock between nested calls can delay plain ones: see guarantees.md
+			// A gap lock between nested calls can delay plain ones: see docs/limits.md
 			assertThat(plain).doesNotContain(Outcomes.OLD_SNAPSHOT);
 		}
 		else {

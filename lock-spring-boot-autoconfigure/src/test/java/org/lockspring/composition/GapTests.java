@@ -36,7 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.fail;
 
-/** What {@code lock.on-mistake=fail} does with the gaps that docs/guarantees.md lists. */
+/** What {@code lock.on-mistake=fail} does with the gaps that docs/limits.md lists. */
 @UsesServer("h2")
 class GapTests {
 

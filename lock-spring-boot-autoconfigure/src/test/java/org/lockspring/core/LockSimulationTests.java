@@ -80,7 +80,7 @@ class LockSimulationTests {
 			.collect(Collectors.toSet());
 		// Single letters belong to another diagram of the page
 		Set<String> drawn = Pattern.compile("\\b[A-Z]{2,} --> [A-Z]{2,}\\b")
-			.matcher(Files.readString(Path.of("../docs/architecture.md")))
+			.matcher(Files.readString(Path.of("../docs/internals/architecture.md")))
 			.results()
 			.map(MatchResult::group)
 			.collect(Collectors.toSet());

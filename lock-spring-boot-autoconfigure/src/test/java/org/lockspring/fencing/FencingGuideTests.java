@@ -1,11 +1,6 @@
 package org.lockspring.fencing;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
@@ -45,14 +40,12 @@ import org.springframework.transaction.annotation.Transactional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-/** Runs the code of docs/fencing.md. */
+/** Runs the code of docs/guide/other-resources.md, and its equivalents for SQL. */
 @Tag("slow")
 @UsesServer({ "redis", "h2", "mongo-java-server" })
 @SpringBootTest(classes = FencingGuideTests.Application.class, properties = { "lock.efficiency.backend=redis",
 		"lock.correctness.backend=redis", "spring.datasource.generate-unique-name=true" })
 class FencingGuideTests {
-
-	private static final Pattern JAVA = Pattern.compile("```java\n([^`]*)```");
 
 	@Autowired
 	private Shop shop;
@@ -128,22 +121,6 @@ class FencingGuideTests {
 	void guardForRedisDoesNotReplaceTheOneForTheDatabase() {
 		assertThat(this.guards).extracting(Object::getClass)
 			.containsExactlyInAnyOrder(JdbcFencingGuard.class, RedisFencingGuard.class);
-	}
-
-	@Test
-	void codeIsThatOfTheGuide() throws IOException {
-		// The recipes have tests of their own
-		String guide = Files.readString(Path.of("../docs/fencing.md"))
-			.replaceFirst("(?s)## Fencing by hand.*?\n## ", "## ");
-		List<MatchResult> blocks = JAVA.matcher(guide).results().toList();
-		assertThat(blocks).hasSizeGreaterThan(4);
-		String source = words(
-				Files.readString(Path.of("src/test/java", getClass().getName().replace('.', '/') + ".java")));
-		blocks.forEach((block) -> assertThat(source).contains(words(block.group(1))));
-	}
-
-	private static String words(String code) {
-		return code.strip().replaceAll("\\s+", " ");
 	}
 
 	@Configuration(proxyBeanMethods = false)

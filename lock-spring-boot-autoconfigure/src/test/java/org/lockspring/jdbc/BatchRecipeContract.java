@@ -59,7 +59,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 /**
- * The recipe of docs/recipes.md for Spring Batch, with its repository in the database.
+ * The recipe of docs/guide/jobs.md for Spring Batch, with its repository in the database.
  */
 abstract class BatchRecipeContract {
 
@@ -107,7 +107,7 @@ abstract class BatchRecipeContract {
 
 	@Test
 	void recipeIsTheOneOfTheGuide() throws IOException {
-		WorkOnceGuideTests.assertCopied("recipes.md", "private final JobOperator", BatchRecipeContract.class);
+		WorkOnceGuideTests.assertCopied("guide/jobs.md", "private final JobOperator", BatchRecipeContract.class);
 	}
 
 	@Configuration(proxyBeanMethods = false)

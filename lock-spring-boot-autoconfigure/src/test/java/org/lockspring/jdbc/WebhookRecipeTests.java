@@ -16,6 +16,7 @@ import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.http.ResponseEntity;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.web.bind.annotation.ExceptionHandler;
@@ -26,7 +27,7 @@ import org.springframework.web.bind.annotation.RestController;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-/** The webhook of docs/recipes.md, whose work includes other work that is done once. */
+/** The webhook of docs/guide/web.md, whose work includes other work that is done once. */
 @SpringBootTest(classes = WebhookRecipeTests.Application.class,
 		properties = { "lock.efficiency.backend=memory", "lock.correctness.backend=memory", "spring.data.redis.port=1",
 				"spring.datasource.generate-unique-name=true" })
@@ -59,7 +60,14 @@ class WebhookRecipeTests {
 			.satisfies((mistake) -> assertThat(mistake.statement()).contains("Webhooks#handle", "inner call"));
 		assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(() -> this.webhooks.handle("second", "17"))
 			.withMessageContainingAll("'event:second' is NOT done", "'receipt:17'")
-			.satisfies((ex) -> assertThat(ex.getRun().key()).isEqualTo("receipt:17"));
+			.satisfies((ex) -> assertThat(ex.getRun().key()).isEqualTo("receipt:17"))
+			.satisfies((ex) -> assertThat(statusInKotlin(ex)).isEqualTo(500));
+		assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(() -> this.webhooks.handle("first", "17"))
+			.satisfies((ex) -> assertThat(statusInKotlin(ex)).isEqualTo(200));
+	}
+
+	private static int statusInKotlin(WorkAlreadyDoneException ex) {
+		return new example.kotlin.Webhooks(new JdbcTemplate()).answer(ex).getStatusCode().value();
 	}
 
 	/** Spring MVC also selects a handler by the causes of an exception. */
@@ -78,7 +86,7 @@ class WebhookRecipeTests {
 
 	@Test
 	void handlerIsTheOneOfTheGuide() throws IOException {
-		WorkOnceGuideTests.assertCopied("recipes.md", "@ExceptionHandler(", WebhookRecipeTests.class);
+		WorkOnceGuideTests.assertCopied("guide/web.md", "@ExceptionHandler(", WebhookRecipeTests.class);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -27,7 +27,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** The recipe of docs/once.md, in an application with JPA. */
+/** The recipe of docs/guide/jobs.md, in an application with JPA. */
 @SpringBootTest(classes = WorkOnceGuideTests.Application.class,
 		properties = { "lock.efficiency.backend=memory", "lock.correctness.backend=memory", "spring.data.redis.port=1",
 				"spring.datasource.generate-unique-name=true", "management.endpoints.web.exposure.include=locks",
@@ -71,7 +71,7 @@ class WorkOnceGuideTests {
 
 	@Test
 	void recipeIsTheOneOfTheGuide() throws IOException {
-		assertCopied("once.md", "@Scheduled(", WorkOnceGuideTests.class);
+		assertCopied("guide/jobs.md", "@Scheduled(cron = \"0 */10", WorkOnceGuideTests.class);
 	}
 
 	/** Assert that a test contains the rest of an example, from a text to its end. */

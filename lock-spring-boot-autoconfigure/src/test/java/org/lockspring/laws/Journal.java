@@ -214,7 +214,7 @@ final class Journal {
 			.noneMatch(Boolean::booleanValue);
 	}
 
-	/** Exclude what docs/guarantees.md lists as unprotected. */
+	/** Exclude what docs/limits.md lists as unprotected. */
 	private static boolean isProtected(Program<Step> program) {
 		return Stream
 			.of(program.has(Mode.EFFICIENCY, Backend.DISABLED, Start.BUSY, Start.SKIPPED),

@@ -1,6 +1,5 @@
 package org.lockspring.messaging;
 
-import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -18,7 +17,6 @@ import org.lockspring.SenderLockException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.web.FencingGuide;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
@@ -45,7 +43,7 @@ import org.springframework.transaction.annotation.Transactional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** The recipe for Kafka in docs/fencing-http.md, with a broker in this JVM. */
+/** The recipe for Kafka in docs/reference/fencing-http.md, with a broker in this JVM. */
 @Tag("slow")
 @UsesServer("h2")
 @EmbeddedKafka(partitions = 1, topics = "prices")
@@ -81,11 +79,6 @@ class KafkaGuideTests {
 		assertThat(refused.poll(30, TimeUnit.SECONDS)).isInstanceOfSatisfying(SenderLockException.class,
 				(ex) -> assertThat(ex.getReason()).isEqualTo(SenderLockException.Reason.MISSING));
 		assertThat(this.products.price()).isEqualTo(3);
-	}
-
-	@Test
-	void examplesAreThoseOfTheGuide() throws IOException {
-		FencingGuide.requireExamplesIn("Messages", KafkaGuideTests.class);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -60,7 +60,9 @@ import org.springframework.util.backoff.FixedBackOff;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** What docs/events.md says about Kafka. Of two instances, each has one partition. */
+/**
+ * What docs/guide/events.md says about Kafka. Of two instances, each has one partition.
+ */
 @Tag("slow")
 @UsesServer("h2")
 @EmbeddedKafka(partitions = 2, topics = { KafkaRecipeTests.TOPIC, "forwarded" },
@@ -169,7 +171,7 @@ class KafkaRecipeTests {
 
 	@Test
 	void examplesAreThoseOfTheGuide() throws IOException {
-		Examples.requireIn(KafkaRecipeTests.class, "events.md", "Kafka");
+		Examples.requireIn(KafkaRecipeTests.class, "guide/events.md", "Kafka");
 	}
 
 	private ApplicationContext start(String backend, boolean transactional, Class<?>... types) {

@@ -33,7 +33,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** The recipe for Spring Modulith in docs/events.md, on two instances. */
+/** The recipe for Spring Modulith in docs/guide/events.md, on two instances. */
 @Tag("slow")
 @UsesServer("h2")
 class ModulithRecipeTests {
@@ -141,7 +141,7 @@ class ModulithRecipeTests {
 
 	@Test
 	void examplesAreThoseOfTheGuide() throws IOException {
-		Examples.requireIn(ModulithRecipeTests.class, "events.md", "Spring Modulith");
+		Examples.requireIn(ModulithRecipeTests.class, "guide/events.md", "Spring Modulith");
 	}
 
 	/** Tells how the asynchronous calls have ended. */

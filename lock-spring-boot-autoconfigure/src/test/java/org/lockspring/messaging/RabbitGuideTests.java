@@ -1,7 +1,5 @@
 package org.lockspring.messaging;
 
-import java.io.IOException;
-
 import com.rabbitmq.client.Channel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,7 +10,6 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.web.FencingGuide;
 
 import org.springframework.amqp.rabbit.annotation.EnableRabbit;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
@@ -36,7 +33,10 @@ import static org.mockito.ArgumentMatchers.anyBoolean;
 import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
-/** The recipe for RabbitMQ in docs/fencing-http.md. Its test support needs no broker. */
+/**
+ * The recipe for RabbitMQ in docs/reference/fencing-http.md. Its test support needs no
+ * broker.
+ */
 @Tag("slow")
 @UsesServer("h2")
 @SpringBootTest(classes = RabbitGuideTests.Application.class, properties = { "lock.efficiency.backend=memory",
@@ -65,11 +65,6 @@ class RabbitGuideTests {
 		})).hasRootCauseInstanceOf(StaleFencingTokenException.class)
 			.hasStackTraceContaining(SenderLockException.class.getName());
 		assertThat(this.products.price()).isEqualTo(3);
-	}
-
-	@Test
-	void examplesAreThoseOfTheGuide() throws IOException {
-		FencingGuide.requireExamplesIn("RabbitMQ", RabbitGuideTests.class);
 	}
 
 	@Configuration(proxyBeanMethods = false)

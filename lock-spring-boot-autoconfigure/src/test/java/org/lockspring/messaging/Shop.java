@@ -28,7 +28,7 @@ import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** The instances of the application in docs/events.md, and their database. */
+/** The instances of the application in docs/guide/events.md, and their database. */
 final class Shop implements AutoCloseable {
 
 	private static final String AUTO_CONFIGURATIONS = "org[.]lockspring[.].*|.*[.](Aop|DataSource|Jackson|"

@@ -372,7 +372,7 @@ class LockObservationsTests {
 	}
 
 	private static String page() throws IOException {
-		return Files.readString(Path.of("../docs/operations.md"));
+		return Files.readString(Path.of("../docs/reference/operations.md"));
 	}
 
 	private static Set<String> names(String text, String pattern) {

@@ -78,8 +78,8 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.verifyNoInteractions;
 
 /**
- * The rolling deployment from Redisson that docs/migration.md describes. The old instance
- * is a Redisson client of its own.
+ * The rolling deployment from Redisson that docs/guide/migration.md describes. The old
+ * instance is a Redisson client of its own.
  */
 @Tag("slow")
 @UsesServer({ "redis", "h2" })
@@ -407,9 +407,9 @@ class RedissonDeploymentTests {
 
 	@Test
 	void exampleOfTheGuideWaitsForAnOldInstance() throws IOException {
-		Examples.requireIn(RedissonDeploymentTests.class, "migration.md", "Redisson");
+		Examples.requireIn(RedissonDeploymentTests.class, "guide/migration.md", "Redisson");
 		String property = "lock.redisson.names=stock:*,import";
-		assertThat(Path.of("../docs/migration.md")).content().contains(property);
+		assertThat(Path.of("../docs/guide/migration.md")).content().contains(property);
 		holdInOld(old.getLock("stock:" + this.key));
 		this.instance.withPropertyValues(property).withBean(StockReservations.class).run((context) -> {
 			StockReservations stock = context.getBean(StockReservations.class);

@@ -43,7 +43,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /**
- * The rolling deployments that docs/migration.md describes, with instances of two
+ * The rolling deployments that docs/guide/migration.md describes, with instances of two
  * versions side by side.
  */
 class RollingDeploymentTests {

@@ -31,7 +31,7 @@ public final class Examples {
 	}
 
 	private static String code(String text) {
-		return text.replace("static class", "class").replaceAll("\\s+", "");
+		return text.replace("static class", "class").replaceAll("(?m)^\\s*//.*|\\s", "");
 	}
 
 }

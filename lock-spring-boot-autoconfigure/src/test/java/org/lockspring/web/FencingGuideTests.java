@@ -1,7 +1,5 @@
 package org.lockspring.web;
 
-import java.io.IOException;
-
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
@@ -29,7 +27,10 @@ import org.springframework.web.client.RestClient;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-/** The examples for HTTP in docs/fencing-http.md, with the configuration of a user. */
+/**
+ * The examples for HTTP in docs/guide/other-resources.md, with the configuration of a
+ * user.
+ */
 @UsesServer("h2")
 class FencingGuideTests {
 
@@ -54,11 +55,6 @@ class FencingGuideTests {
 					.toBodilessEntity())
 				.withMessageStartingWith("428");
 		}
-	}
-
-	@Test
-	void examplesAreThoseOfTheGuide() throws IOException {
-		FencingGuide.requireExamplesIn("HTTP", FencingGuideTests.class);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -1,6 +1,5 @@
 package org.lockspring.web;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -150,7 +149,7 @@ class ReactiveHandlerTests {
 	}
 
 	@Test
-	void paymentOfTheGuideNeedsTheLock() throws IOException {
+	void paymentOfTheGuideNeedsTheLock() {
 		this.jdbc.execute("CREATE TABLE account (id VARCHAR(20) PRIMARY KEY, balance BIGINT)");
 		this.jdbc.update("INSERT INTO account VALUES ('alice', 100)");
 		WebTestClient.RequestBodySpec payment = this.client.post()
@@ -159,7 +158,6 @@ class ReactiveHandlerTests {
 		payment.bodyValue(30).exchange().expectStatus().isEqualTo(428);
 		payment.header("Fencing-Token", "\"account:alice\";token=\"1\"").bodyValue(30).exchange().expectStatus().isOk();
 		assertThat(this.jdbc.queryForObject("SELECT balance FROM account", Long.class)).isEqualTo(70);
-		FencingGuide.requireExamplesIn("Spring WebFlux", ReactiveHandlerTests.class);
 	}
 
 	@Test

@@ -1,0 +1,79 @@
+package org.lockspring.manual;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+import org.junit.jupiter.api.Test;
+import org.springframework.util.ClassUtils;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Generates the table of properties from the configuration metadata, and compares it with
+ * the page. {@code -Ddocs.update=true} writes it there.
+ */
+class PropertiesPageTests {
+
+	private static final Path PAGE = Manual.DOCS.resolve("reference/properties.md");
+
+	private static final String HEADER = "| property | default | description |\n| --- | --- | --- |\n";
+
+	@Test
+	void tableIsCurrent() throws IOException {
+		String page = Manual.read(PAGE);
+		String generated = page.substring(0, page.indexOf(HEADER)) + table();
+		if (Boolean.getBoolean("docs.update")) {
+			Files.writeString(PAGE, generated);
+		}
+		assertThat(PAGE).as("to update the page, run this test with -Ddocs.update=true").hasContent(generated);
+	}
+
+	@Test
+	void everyPropertyHasADescription() {
+		assertThat(Manual.properties()).isNotEmpty()
+			.allSatisfy((property) -> assertThat(property).containsKey("description"));
+	}
+
+	/** The general properties, such as {@code lock.ttl}, precede the groups. */
+	private static String table() {
+		return Manual.properties()
+			.stream()
+			.sorted(Comparator.comparing(PropertiesPageTests::isInGroup).thenComparing(PropertiesPageTests::name))
+			.map(PropertiesPageTests::row)
+			.collect(Collectors.joining("", HEADER, ""));
+	}
+
+	private static boolean isInGroup(Map<String, Object> property) {
+		return name(property).indexOf('.') != name(property).lastIndexOf('.');
+	}
+
+	private static String name(Map<String, Object> property) {
+		return (String) property.get("name");
+	}
+
+	private static String row(Map<String, Object> property) {
+		String typeName = ((String) property.get("type")).replaceAll("<.*", "");
+		Class<?> type = ClassUtils.resolveClassName(typeName, null);
+		String value = String.valueOf(property.getOrDefault("defaultValue", ""));
+		// Javadoc for an IDE has no markup, and quotes code instead
+		String description = ((String) property.get("description")).replaceAll("(?<!\\w)'([^' ]+)'", "`$1`");
+		if (type.isEnum()) {
+			value = canonical(value);
+			description += Arrays.stream(type.getEnumConstants())
+				.map((constant) -> canonical(((Enum<?>) constant).name()))
+				.collect(Collectors.joining("`, `", " Values: `", "`."));
+		}
+		return "| `%s` | %s | %s |\n".formatted(name(property), value.isEmpty() ? "-" : "`" + value + "`", description);
+	}
+
+	private static String canonical(String constant) {
+		return constant.toLowerCase(Locale.ROOT).replace('_', '-');
+	}
+
+}
