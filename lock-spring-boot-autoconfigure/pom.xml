@@ -581,6 +581,27 @@
 						</configuration>
 						<executions>
 							<execution>
+								<id>ad6bae4</id>
+								<goals>
+									<goal>cmp</goal>
+								</goals>
+								<configuration>
+									<oldVersion>
+										<file>
+											<path>${project.basedir}/../target/releases/ad6bae4.jar</path>
+										</file>
+									</oldVersion>
+									<parameter>
+										<excludes>
+											<!-- No API -->
+											<exclude>org.lockspring.internal</exclude>
+											<!-- Records in interfaces are always public, but their outer class is package-private -->
+											<exclude>org.lockspring.core.LockLine$*</exclude>
+										</excludes>
+									</parameter>
+								</configuration>
+							</execution>
+							<execution>
 								<id>b08d0f7</id>
 								<goals>
 									<goal>cmp</goal>

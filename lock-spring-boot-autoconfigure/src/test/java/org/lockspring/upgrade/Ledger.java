@@ -33,9 +33,10 @@ final class Ledger implements AutoCloseable {
 		if (compiledAgainst != Release.FIRST) {
 			sources.add(OnceJobs.class.getName());
 		}
-		if (library.equals(Release.CURRENT)) {
+		if (library.equals(Release.CURRENT) || compiledAgainst == Release.FOURTH) {
 			sources.add(NamedEditors.class.getName());
 			sources.add(SharedReaders.class.getName());
+			sources.add(Submissions.class.getName());
 		}
 		if (!sources.isEmpty()) {
 			all.add("spring.main.sources=" + String.join(",", sources));
@@ -53,6 +54,16 @@ final class Ledger implements AutoCloseable {
 
 	String get(String path, Object... variables) {
 		return this.client.get().get().uri(path, variables).retrieve().body(String.class);
+	}
+
+	/** Submit an order as a user with a token. */
+	String submit(String order) {
+		return this.client.get()
+			.get()
+			.uri("/submit?order={o}", order)
+			.header("Authorization", "Bearer ann")
+			.retrieve()
+			.body(String.class);
 	}
 
 	/** Acquire a lock and return its token, which is 0 in EFFICIENCY. */

@@ -18,12 +18,17 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.ExceptionHandler;
@@ -63,6 +68,12 @@ class LedgerProgram {
 					.collect(Collectors.joining(",")));
 		ApplicationContext context = SpringApplication.run(LedgerProgram.class, arguments);
 		System.out.println("PORT " + context.getEnvironment().getProperty("local.server.port") + " READY");
+	}
+
+	@Bean
+	@ConditionalOnProperty("ledger.mongodb")
+	static MongoDatabaseFactory mongoDatabase(@Value("${ledger.mongodb}") String uri) {
+		return new SimpleMongoClientDatabaseFactory(uri);
 	}
 
 	/** Hold a lock until {@link #release}, and return its token. */

@@ -7,7 +7,7 @@ import org.lockspring.core.NamedLocks;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The part of {@link LedgerProgram} that no release can run. */
+/** The named locks of {@link LedgerProgram}, which need the fourth release. */
 @RestController
 class NamedEditors {
 

@@ -35,7 +35,9 @@ enum Release {
 
 	SECOND("b94f3d8", LedgerProgram.class, OnceJobs.class),
 
-	THIRD("b08d0f7", LedgerProgram.class, OnceJobs.class);
+	THIRD("b08d0f7", LedgerProgram.class, OnceJobs.class),
+
+	FOURTH("ad6bae4", LedgerProgram.class, OnceJobs.class, NamedEditors.class, SharedReaders.class, Submissions.class);
 
 	/** The classes of the library under test. */
 	static final Path CURRENT = Path

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockMode;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FreePorts;
+import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.TestServers;
@@ -36,6 +37,10 @@ import static org.awaitility.Awaitility.await;
 class RollingUpgradeTests {
 
 	private static final int TRANSFERS = 10;
+
+	private static final List<String> WITH_NAMED_LOCKS = List.of("redis", "jdbc", "transaction", "mongodb");
+
+	private static final List<String> WITH_SHARED_LOCKS = List.of("redis", "jdbc", "transaction");
 
 	/** The names of the first release that are gone: see docs/upgrading.md. */
 	private static final List<String> WITHDRAWN_BEANS = List.of("lockRegistry", "lockRenewalExecutor", "lockStartCheck",
@@ -80,6 +85,14 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
+	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = { "FIRST", "SECOND", "THIRD" })
+	@UsesServer("mongodb")
+	void mongoDb(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.postgres(), "mongodb", "lock.mongodb.timeout=30s",
+				"ledger.mongodb=" + MongoServer.uri(List.of(MongoServer.shared())));
+	}
+
+	@ParameterizedTest
 	@EnumSource
 	void jdbcOnPostgres(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "jdbc");
@@ -118,6 +131,9 @@ class RollingUpgradeTests {
 				assertExclusion(release, old, current);
 				assertNamedLock(old, current, backend);
 				assertSharedLock(old, current, backend);
+				if (release == Release.FOURTH) {
+					assertFourthFormat(old, current, backend);
+				}
 				assertNoLostUpdate(database, old, current);
 				if (fenced) {
 					assertStaleTokenIsRefused(old, current);
@@ -148,46 +164,66 @@ class RollingUpgradeTests {
 		}
 	}
 
-	private static void assertNamedLock(Ledger old, Ledger current, String backend) {
+	private static void assertNamedLock(Ledger other, Ledger holder, String backend) {
 		String acquire = "/named/acquire?key=draft&name={n}";
-		if (!List.of("redis", "jdbc", "transaction").contains(backend)) {
-			assertThat(current.get(acquire, "ann")).contains("'" + backend + "' cannot keep a lock for a name");
+		if (!WITH_NAMED_LOCKS.contains(backend)) {
+			assertThat(holder.get(acquire, "ann")).contains("'" + backend + "' cannot keep a lock for a name");
 			return;
 		}
 		// The first release has room for 64 characters of an owner
 		for (String name : List.of("ann", "Zoë".repeat(40))) {
-			// The release of the old instance may be under way
-			await().until(() -> current.get(acquire, name), name::equals);
-			assertThat(current.get(acquire, name)).isEqualTo(name);
-			assertThat(current.get(acquire, name + "2")).contains("LockNotAcquiredException");
-			old.assertBusy("draft", LockMode.EFFICIENCY);
+			// The release of the other instance may be under way
+			await().until(() -> holder.get(acquire, name), name::equals);
+			assertThat(holder.get(acquire, name)).isEqualTo(name);
+			assertThat(holder.get(acquire, name + "2")).contains("LockNotAcquiredException");
+			other.assertBusy("draft", LockMode.EFFICIENCY);
 			if (!backend.equals("transaction")) {
-				old.assertBusy("draft", LockMode.CORRECTNESS);
+				other.assertBusy("draft", LockMode.CORRECTNESS);
 			}
-			assertThat(current.get("/named/release?key=draft&name={n}", name)).isEqualTo("true");
-			old.hold("draft", LockMode.EFFICIENCY);
-			assertThat(current.get(acquire, name)).contains("LockNotAcquiredException");
-			old.release("draft");
+			assertThat(holder.get("/named/release?key=draft&name={n}", name)).isEqualTo("true");
+			other.hold("draft", LockMode.EFFICIENCY);
+			assertThat(holder.get(acquire, name)).contains("LockNotAcquiredException");
+			other.release("draft");
 		}
 	}
 
-	private static void assertSharedLock(Ledger old, Ledger current, String backend) {
+	private static void assertSharedLock(Ledger other, Ledger holder, String backend) {
 		String acquire = "/shared/acquire?key=prices";
-		if (!List.of("redis", "jdbc", "transaction").contains(backend)) {
-			assertThat(current.get(acquire)).contains("'" + backend + "' has no shared locks");
+		if (!WITH_SHARED_LOCKS.contains(backend)) {
+			assertThat(holder.get(acquire)).contains("'" + backend + "' has no shared locks");
 			return;
 		}
-		assertThat(List.of(current.get(acquire), current.get(acquire))).containsOnly("shared");
+		// The release of the other instance may be under way
+		await().until(() -> holder.get(acquire), "shared"::equals);
+		assertThat(holder.get(acquire)).isEqualTo("shared");
 		for (int reader = 0; reader < 2; reader++) {
-			old.assertBusy("prices", LockMode.EFFICIENCY);
+			other.assertBusy("prices", LockMode.EFFICIENCY);
 			if (!backend.equals("transaction")) {
-				old.assertBusy("prices", LockMode.CORRECTNESS);
+				other.assertBusy("prices", LockMode.CORRECTNESS);
 			}
-			assertThat(current.get("/shared/release")).isEqualTo("released");
+			assertThat(holder.get("/shared/release")).isEqualTo("released");
 		}
-		old.hold("prices", LockMode.EFFICIENCY);
-		assertThat(current.get(acquire)).contains("LockNotAcquiredException");
-		old.release("prices");
+		other.hold("prices", LockMode.EFFICIENCY);
+		assertThat(holder.get(acquire)).contains("LockNotAcquiredException");
+		other.release("prices");
+	}
+
+	/** The named locks, readers and submissions that the old instance stores. */
+	private static void assertFourthFormat(Ledger old, Ledger current, String backend) {
+		assertNamedLock(current, old, backend);
+		assertSharedLock(current, old, backend);
+		if (WITH_NAMED_LOCKS.contains(backend)) {
+			assertThat(old.get("/named/acquire?key=page&name=ann")).isEqualTo("ann");
+			assertThat(current.get("/named/acquire?key=page&name=bob")).contains("LockNotAcquiredException");
+			assertThat(current.get("/named/release?key=page&name=ann")).isEqualTo("true");
+		}
+		if (WITH_SHARED_LOCKS.contains(backend)) {
+			assertThat(List.of(old.get("/shared/acquire?key=rates"), current.get("/shared/acquire?key=rates")))
+				.containsOnly("shared");
+		}
+		assertThat(List.of(old.submit("first"), current.submit("second"))).containsOnly("accepted");
+		assertThat(List.of(current.submit("first"), old.submit("second")))
+			.allMatch((response) -> response.contains("LockNotAcquiredException"));
 	}
 
 	private static long exclude(Ledger holder, Ledger other, String key, LockMode mode) {
