@@ -114,7 +114,7 @@ class ArchitectureTests {
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
-			Map.entry(List.of("org.aspectj.."), Set.of("annotation")),
+			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation")),
 			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of("annotation", "kotlin")),
 			Map.entry(List.of("reactor..", "org.reactivestreams.."),
 					Set.of("core", "annotation", "r2dbc", "web", SUBMISSION)),
@@ -340,7 +340,7 @@ class ArchitectureTests {
 		}
 		// No backend: its library may be absent at run time
 		layers = layers.whereLayer("core").mayOnlyAccessLayers("backend", "root", "fencing", "internal");
-		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing");
+		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing", "internal");
 		for (String feature : List.of("once", "assumption")) {
 			layers = layers.whereLayer(feature).mayOnlyAccessLayers("core", "backend", "root", "fencing", "internal");
 		}
@@ -349,7 +349,7 @@ class ArchitectureTests {
 		for (String entrance : ENTRANCES) {
 			List<String> below = new ArrayList<>(
 					List.of("leader", "once", "assumption", "core", "root", "fencing", "internal"));
-			if (entrance.equals("transaction")) {
+			if (entrance.equals("transaction") || entrance.equals("jpa")) {
 				below.add(STATE);
 			}
 			if (entrance.equals("jpa") || entrance.equals("annotation")) {

@@ -10,6 +10,8 @@ import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.GapListener;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -46,6 +48,11 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 				values.checkApplicationName(settings.namespace());
 			}
 		};
+	}
+
+	@Bean
+	SmartInitializingSingleton distributedLockPrivateMemberCheck(ListableBeanFactory beanFactory) {
+		return () -> PrivateMember.check(GapListener.of(beanFactory));
 	}
 
 	@Bean

@@ -6,17 +6,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.jdbc.Routing;
 
 import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.ReflectionHints;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 import org.springframework.aot.hint.TypeReference;
-import org.springframework.context.event.ApplicationListenerMethodAdapter;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -42,17 +41,7 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				hints.proxies().registerJdkProxy(TypeReference.of(wrapped));
 			}
 		}
-		reflection.registerTypeIfPresent(classLoader,
-				"org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
-				(type) -> type.withField("mustRestoreAutoCommit"));
-		reflection.registerTypeIfPresent(classLoader, "org.hibernate.persister.entity.AbstractEntityPersister",
-				(type) -> type.withField("sqlWhereStringTemplate"));
-		reflection.registerTypeIfPresent(classLoader,
-				"org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl",
-				(type) -> type.withField("namedQueryMemento"));
-		reflection.registerTypeIfPresent(classLoader,
-				"org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy",
-				(type) -> type.withField("readOnlyDataSource"));
+		PrivateMember.registerHints(reflection, classLoader);
 		Map.of("DefaultAfterRollbackProcessor", "backOff", "FailedRecordProcessor", "failureTracker",
 				"FailedRecordTracker", "recoverer")
 			.forEach((name, field) -> reflection.registerTypeIfPresent(classLoader,
@@ -64,9 +53,6 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 						AopProxyUtils.completeJdkProxyInterfaces(ClassUtils.resolveClassName(producer, classLoader)));
 			reflection.registerType(TypeReference.of(producer), MemberCategory.INVOKE_PUBLIC_METHODS);
 		}
-		reflection.registerType(ReflectiveMethodInvocation.class, (type) -> type.withField("currentInterceptorIndex"));
-		reflection.registerType(ApplicationListenerMethodAdapter.class,
-				(type) -> type.withMethod("getTargetMethod", List.of(), ExecutableMode.INVOKE));
 		reflection.registerType(RetryableLockFailures.class, MemberCategory.INVOKE_DECLARED_CONSTRUCTORS,
 				MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader, "org.lockspring.LockRetryPredicate",
@@ -74,13 +60,11 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler",
 				MemberCategory.INVOKE_PUBLIC_METHODS);
+		reflection.registerTypeIfPresent(classLoader, "org.lockspring.annotation.PostAuthorization$Samples",
+				MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
-		reflection.registerTypeIfPresent(classLoader,
-				"org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
-				(type) -> type.withMethod("determineTargetDataSource", List.of(), ExecutableMode.INVOKE));
 		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_ROUTER,
-				(type) -> type.withMethod("getConnection", List.of(), ExecutableMode.INVOKE)
-					.withMethod("determineDataSource", List.of(), ExecutableMode.INVOKE));
+				(type) -> type.withMethod("getConnection", List.of(), ExecutableMode.INVOKE));
 		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_TARGET,
 				(type) -> type.withMethod("getRealDataSource", List.of(), ExecutableMode.INVOKE));
 	}

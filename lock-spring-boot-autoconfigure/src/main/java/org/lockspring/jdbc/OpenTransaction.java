@@ -7,10 +7,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 import javax.sql.DataSource;
+import org.lockspring.internal.PrivateMember;
 
 import org.lockspring.internal.transaction.TransactionState;
 
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -26,8 +26,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * knows the phase of that transaction.
  */
 final class OpenTransaction {
-
-	private static final String RESTORES = "mustRestoreAutoCommit";
 
 	private OpenTransaction() {
 	}
@@ -61,13 +59,13 @@ final class OpenTransaction {
 
 	/**
 	 * Return whether Spring will switch the connection of a completed transaction back to
-	 * auto-commit.
+	 * auto-commit. If that is unknown, it counts as yes, so that the writes are fenced.
 	 */
 	static boolean restoresAutoCommit(DataSource dataSource) {
 		// Asking the pool would take a second connection. JPA has already switched
-		return completed(dataSource).map(DirectFieldAccessor::new)
-			.filter((fields) -> fields.isReadableProperty(RESTORES)
-					&& Boolean.TRUE.equals(fields.getPropertyValue(RESTORES)))
+		PrivateMember restores = PrivateMember.RESTORES_AUTO_COMMIT;
+		return completed(dataSource)
+			.filter((transaction) -> Boolean.TRUE.equals(restores.get(transaction).orElse(restores.isMissing())))
 			.isPresent();
 	}
 

@@ -1,6 +1,5 @@
 package org.lockspring.jpa;
 
-import java.lang.reflect.Field;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
@@ -9,8 +8,7 @@ import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.sql.Template;
-
-import org.springframework.util.ReflectionUtils;
+import org.lockspring.internal.PrivateMember;
 
 /** The part of a mapping that can hide an existing row from {@code find}. */
 enum Restriction {
@@ -42,10 +40,7 @@ enum Restriction {
 	}
 
 	private static boolean usesBasicAttributes(EntityPersister persister) {
-		// Hibernate has no method that returns the restriction
-		Field field = ReflectionUtils.findField(persister.getClass(), "sqlWhereStringTemplate");
-		if (field == null || !field.trySetAccessible()
-				|| !(ReflectionUtils.getField(field, persister) instanceof String sql)) {
+		if (!(PrivateMember.SQL_RESTRICTION.get(persister).orElse(null) instanceof String sql)) {
 			return false;
 		}
 		Set<String> mapped = new HashSet<>();

@@ -4,11 +4,12 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.PrivateMember;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationEvent;
@@ -133,17 +134,15 @@ final class LeaderListener implements GenericApplicationListener {
 
 	/** Return the condition of a listener method; empty if there is none. */
 	String condition() {
-		EventListener annotation = (this.target instanceof ApplicationListenerMethodAdapter method)
-				? AnnotatedElementUtils.findMergedAnnotation(targetMethod(method), EventListener.class) : null;
-		return (annotation != null) ? annotation.condition() : "";
+		return targetMethod().map((method) -> AnnotatedElementUtils.findMergedAnnotation(method, EventListener.class))
+			.map(EventListener::condition)
+			.orElse("");
 	}
 
 	/** The getter is protected before Spring Framework 7. */
-	private static Method targetMethod(ApplicationListenerMethodAdapter listener) {
-		Method getter = Objects
-			.requireNonNull(ReflectionUtils.findMethod(ApplicationListenerMethodAdapter.class, "getTargetMethod"));
-		ReflectionUtils.makeAccessible(getter);
-		return (Method) Objects.requireNonNull(ReflectionUtils.invokeMethod(getter, listener));
+	private Optional<Method> targetMethod() {
+		return (this.target instanceof ApplicationListenerMethodAdapter)
+				? PrivateMember.LISTENER_METHOD.get(this.target).map(Method.class::cast) : Optional.empty();
 	}
 
 	@Override
@@ -195,8 +194,8 @@ final class LeaderListener implements GenericApplicationListener {
 
 	@Override
 	public String toString() {
-		if (this.target instanceof ApplicationListenerMethodAdapter listener) {
-			Method method = targetMethod(listener);
+		Method method = targetMethod().orElse(null);
+		if (method != null) {
 			return ClassUtils.getShortName(method.getDeclaringClass()) + "#" + method.getName();
 		}
 		return (this.beanName != null) ? "Bean '" + this.beanName + "'" : this.target.getClass().getName();

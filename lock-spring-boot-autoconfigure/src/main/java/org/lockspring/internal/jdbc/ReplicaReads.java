@@ -15,11 +15,11 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.internal.GapListener;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.transaction.TransactionGaps;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -136,10 +136,8 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 			boolean outermost) {
 
 		private boolean hasReadOnlyDataSource() {
-			// There is no getter
 			return this.lazy != null
-					&& new DirectFieldAccessor(this.lazy)
-						.getPropertyValue("readOnlyDataSource") instanceof DataSource replica
+					&& PrivateMember.READ_ONLY_DATA_SOURCE.get(this.lazy).orElse(null) instanceof DataSource replica
 					&& !replica.equals(this.lazy.getTargetDataSource());
 		}
 

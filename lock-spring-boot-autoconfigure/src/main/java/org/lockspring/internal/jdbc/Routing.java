@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 
 import javax.sql.DataSource;
+import org.lockspring.internal.PrivateMember;
 
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -84,8 +85,13 @@ public final class Routing {
 
 	private static DataSource chosen(DataSource dataSource) {
 		DataSource target = withoutProxies(dataSource);
-		return !isRouter(target) ? target : chosen(ask(target,
-				(target instanceof AbstractRoutingDataSource) ? "determineTargetDataSource" : "determineDataSource"));
+		if (!isRouter(target)) {
+			return target;
+		}
+		PrivateMember choice = (target instanceof AbstractRoutingDataSource) ? PrivateMember.ROUTED_DATA_SOURCE
+				: PrivateMember.DYNAMIC_DATA_SOURCE;
+		return chosen((DataSource) choice.get(target)
+			.orElseThrow(() -> new IllegalStateException(target.getClass().getName() + " names no database")));
 	}
 
 	/**
@@ -112,7 +118,6 @@ public final class Routing {
 
 	private static DataSource ask(DataSource dataSource, String name) {
 		Method method = Objects.requireNonNull(ReflectionUtils.findMethod(dataSource.getClass(), name));
-		ReflectionUtils.makeAccessible(method);
 		return (DataSource) Objects.requireNonNull(ReflectionUtils.invokeMethod(method, dataSource));
 	}
 

@@ -1,0 +1,122 @@
+package org.lockspring.internal;
+
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Optional;
+
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The members of other libraries that this one needs, although they are not public. Any
+ * version may drop one, so startup reports those that are missing.
+ */
+public enum PrivateMember {
+
+	CHAIN_INDEX("org.springframework.aop.framework.ReflectiveMethodInvocation", "currentInterceptorIndex",
+			"advice that proceeds twice runs its second attempt outside of the library's transaction"),
+
+	LISTENER_METHOD("org.springframework.context.event.ApplicationListenerMethodAdapter", "getTargetMethod()",
+			"the condition of a leadership listener cannot be examined"),
+
+	RESTORES_AUTO_COMMIT("org.springframework.jdbc.datasource.DataSourceTransactionManager$DataSourceTransactionObject",
+			"mustRestoreAutoCommit",
+			"the writes of an after-commit callback are committed even if the pool would roll them back"),
+
+	READ_ONLY_DATA_SOURCE("org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy", "readOnlyDataSource",
+			"reads under a lock cannot be moved from a replica to the primary database"),
+
+	ROUTED_DATA_SOURCE("org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
+			"determineTargetDataSource()", "locks fail on a routing DataSource"),
+
+	DYNAMIC_DATA_SOURCE("com.baomidou.dynamic.datasource.ds.AbstractRoutingDataSource", "determineDataSource()",
+			"locks fail on a dynamic DataSource"),
+
+	SQL_RESTRICTION("org.hibernate.persister.entity.AbstractEntityPersister", "sqlWhereStringTemplate",
+			"an entity that its @SQLRestriction hides counts as deleted"),
+
+	LOADER_QUERY("org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl", "namedQueryMemento",
+			"an entity with a custom loader may not be compared with its row");
+
+	private final String owner;
+
+	private final String member;
+
+	private final String consequence;
+
+	/** Empty if the library is absent or lacks the member. */
+	@SuppressWarnings("ImmutableEnumChecker") // nothing changes it after this constructor
+	private final Optional<AccessibleObject> resolved;
+
+	PrivateMember(String owner, String member, String consequence) {
+		this.owner = owner;
+		this.member = member;
+		this.consequence = consequence;
+		this.resolved = resolve(owner, member);
+	}
+
+	private static Optional<AccessibleObject> resolve(String owner, String member) {
+		try {
+			Class<?> type = ClassUtils.forName(owner, PrivateMember.class.getClassLoader());
+			AccessibleObject found = member.endsWith("()") ? type.getDeclaredMethod(member.replace("()", ""))
+					: type.getDeclaredField(member);
+			return Optional.of(found).filter(AccessibleObject::trySetAccessible);
+		}
+		catch (ReflectiveOperationException | LinkageError ex) {
+			return Optional.empty();
+		}
+	}
+
+	/** Report the members that a library on the class path lacks. */
+	public static void check(GapListener gaps) {
+		for (PrivateMember each : values()) {
+			// A nested class is private too
+			String type = each.owner.replaceAll("[$].*", "");
+			if (each.isMissing() && ClassUtils.isPresent(type, PrivateMember.class.getClassLoader())) {
+				gaps.report(new Gap(Gap.namesOf(each.member), true, type,
+						"this version has no accessible '%s', so %s".formatted(each.member, each.consequence),
+						"Use an earlier version of that library, or upgrade the lock library"));
+			}
+		}
+	}
+
+	/** Register all members for a native image. */
+	public static void registerHints(ReflectionHints hints, @Nullable ClassLoader classLoader) {
+		for (PrivateMember each : values()) {
+			hints.registerTypeIfPresent(classLoader, each.owner, (type) -> {
+				if (each.member.endsWith("()")) {
+					type.withMethod(each.member.replace("()", ""), List.of(), ExecutableMode.INVOKE);
+				}
+				else {
+					type.withField(each.member);
+				}
+			});
+		}
+	}
+
+	public boolean isMissing() {
+		return this.resolved.isEmpty();
+	}
+
+	/**
+	 * Read the field, or call the method.
+	 * @return empty for {@code null}, a missing member, or a target of another class
+	 */
+	public Optional<Object> get(Object target) {
+		return this.resolved.map((found) -> (found instanceof Field field)
+				? (field.getDeclaringClass().isInstance(target) ? ReflectionUtils.getField(field, target) : null)
+				: ReflectionUtils.invokeMethod((Method) found, target));
+	}
+
+	/** Write the field, unless it is missing. */
+	public void set(Object target, Object value) {
+		this.resolved.ifPresent((found) -> ReflectionUtils.setField((Field) found, target, value));
+	}
+
+}
