@@ -1,31 +1,30 @@
 package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-import org.aopalliance.intercept.MethodInvocation;
-import org.lockspring.annotation.Position.Kind;
+import org.aopalliance.intercept.MethodInterceptor;
 
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 
 /**
- * The locks among the other advice of one proxy. Its methods have different advice, so it
- * gets every {@link Position} that one of them could need, and each method uses those of
- * its {@link CallPath}.
+ * The locks among the other advice of one proxy. There is a {@link Position} on both
+ * sides of each advisor, and each method uses those of its {@link CallPath}.
  */
-final class AdviceChain implements Position.Selection {
+final class AdviceChain implements Position.Chain {
 
 	private final Advised proxy;
 
-	private final LockedMethods methods;
+	private final LockInterceptor interceptor;
 
 	private final Map<Method, CallPath> paths = new ConcurrentHashMap<>();
 
-	private AdviceChain(Advised proxy, LockedMethods methods) {
+	private AdviceChain(Advised proxy, LockInterceptor interceptor) {
 		this.proxy = proxy;
-		this.methods = methods;
+		this.interceptor = interceptor;
 	}
 
 	/**
@@ -33,57 +32,41 @@ final class AdviceChain implements Position.Selection {
 	 * @param lock the advisor, which precedes the application's advice
 	 */
 	static void arrange(Advised proxy, Advisor lock, LockInterceptor interceptor) {
-		AdviceChain chain = new AdviceChain(proxy, interceptor.methods());
-		LockInterceptor placed = interceptor.on(chain::path);
-		int first = proxy.indexOf(lock);
-		proxy.removeAdvisor(first);
-		Advisor[] advisors = proxy.getAdvisors();
-		proxy.addAdvisor(chain.inner(Kind.METHOD));
-		for (int i = advisors.length - 1; i >= first; i--) {
-			if (LockAdvisors.isTransactional(advisors[i].getAdvice())) {
-				proxy.addAdvisor(i, chain.inner(Kind.TRANSACTION));
-			}
-			else if (LockAdvisors.isAuthorizing(advisors[i].getAdvice())
-					|| LockAdvisors.isRecordingDelivery(advisors[i].getAdvice())) {
-				proxy.addAdvisor(i + 1, new Position(Kind.LOCK, placed, chain));
-			}
-		}
-		proxy.addAdvisor(first, new Position(Kind.LOCK, placed, chain));
-		proxy.addAdvisor(first, new Position(Kind.SUBSCRIPTION, chain::startOver, chain));
+		proxy.replaceAdvisor(lock, new Position(new AdviceChain(proxy, interceptor)));
+		complete(proxy);
 	}
 
-	/** Move the last position behind the advice that was added since. */
+	/** Put a position behind each advisor that follows the first one and lacks it. */
 	static void complete(Advised proxy) {
-		Advisor[] advisors = proxy.getAdvisors();
-		for (int i = 0; i < advisors.length - 1; i++) {
-			if (advisors[i] instanceof Position position && position.kind() == Kind.METHOD) {
-				proxy.removeAdvisor(i);
-				proxy.addAdvisor(position);
-				return;
+		for (int i = 1; i < proxy.getAdvisors().length; i++) {
+			Advisor[] advisors = proxy.getAdvisors();
+			if (advisors[i - 1] instanceof Position position && !(advisors[i] instanceof Position)
+					&& (i + 1 == advisors.length || !(advisors[i + 1] instanceof Position))) {
+				proxy.addAdvisor(i + 1, position.sibling());
 			}
 		}
 	}
 
-	private Position inner(Kind kind) {
-		return new Position(kind, (invocation) -> LockedCall.reach(kind, invocation), this);
-	}
-
-	private Object startOver(MethodInvocation invocation) {
-		LockedMethod method = this.methods.of(invocation);
-		var unused = MethodStart.of(invocation, path(method));
-		return ReactiveLocking.startOver(method, invocation);
-	}
-
-	private CallPath path(LockedMethod method) {
-		CallPath known = this.paths.get(method.method());
-		return (known != null) ? known
-				: this.paths.computeIfAbsent(method.method(), (absent) -> CallPath.of(method, this.proxy));
+	@Override
+	public MethodInterceptor adviceAt(Position position) {
+		return this.interceptor.at(position, this::path);
 	}
 
 	@Override
 	public boolean uses(Position position, Method method, Class<?> targetClass) {
 		return !LockDeclarations.find(method, targetClass).isEmpty()
-				&& path(this.methods.get(method, targetClass)).uses(position);
+				&& path(this.interceptor.methods().get(method, targetClass)).uses(position);
+	}
+
+	private CallPath path(LockedMethod method) {
+		CallPath path = this.paths.get(method.method());
+		if (path == null) {
+			// Not inside the map's lock, because it may create beans
+			path = CallPath.of(method, this.proxy, this.interceptor.beans().beginsTransaction(method));
+			LockCacheCheck.checkPath(method, path, this.interceptor.beans());
+			this.paths.put(method.method(), path);
+		}
+		return path;
 	}
 
 }

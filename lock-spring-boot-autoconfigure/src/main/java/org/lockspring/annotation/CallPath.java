@@ -1,10 +1,10 @@
 package org.lockspring.annotation;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.annotation.Position.Kind;
 
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
@@ -14,11 +14,9 @@ import org.springframework.aop.target.EmptyTargetSource;
  * The way of one method's calls through the advice of its proxy. The application's advice
  * keeps its order, and the library fits in between:
  * <ul>
- * <li>Leases follow authorization and the advice that records a delivery, and precede all
- * other advice.</li>
- * <li>A transaction of the library begins where {@code @Transactional} begins it. For a
- * method without one, that is behind all advice, as its own transactions would.</li>
- * <li>Only a call that reaches the method leaves a trace.</li>
+ * <li>Leases follow the check of the caller, and precede all other advice.</li>
+ * <li>A transaction of the library follows the advice that may choose the database, and
+ * contains the later advice that rejects or stores the result.</li>
  * </ul>
  *
  * @param lock where the leases are acquired; {@code null} without a proxy
@@ -26,93 +24,105 @@ import org.springframework.aop.target.EmptyTargetSource;
  * @param transaction where the library begins its transaction; {@code null} if no advice
  * lies between the lock and that place
  * @param start where the method starts; {@code null} if no advice could deny the call
- * @param transactional whether advice begins a transaction for the method
+ * @param transactional whether the method's own transaction directly follows the lock
+ * @param outside the advice between the lock and that transaction or a run of
+ * {@code once}; empty if there is neither
+ * @param inside the advice in that transaction that precedes the method's own one
  */
 record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nullable Position transaction,
-		@Nullable Position start, boolean transactional) {
+		@Nullable Position start, boolean transactional, List<Step> outside, List<Step> inside) {
 
 	/** The way of a woven method, which knows no other advice. */
-	static final CallPath DIRECT = new CallPath(null, null, null, null, false);
+	static final CallPath DIRECT = new CallPath(null, null, null, null, false, List.of(), List.of());
 
-	/** Spring Security applies them to the result. */
-	private static final List<String> AFTER_AUTHORIZATION = List.of(
-			"org.springframework.security.access.prepost.PostAuthorize",
-			"org.springframework.security.access.prepost.PostFilter");
-
-	/** Find the way through a proxy that has its {@link Position positions}. */
-	static CallPath of(LockedMethod method, Advised proxy) {
-		List<Advisor> passed = Stream.of(proxy.getAdvisors())
-			.dropWhile((advisor) -> !(advisor instanceof Position))
-			.filter((advisor) -> advisor instanceof Position || LockAdvisors.surrounds(advisor, method))
+	/**
+	 * Find the way through a proxy that has its {@link Position positions}.
+	 * @param begins whether the library begins a transaction for the method
+	 */
+	static CallPath of(LockedMethod method, Advised proxy, boolean begins) {
+		List<Advisor> advisors = Stream.of(proxy.getAdvisors())
+			.dropWhile((each) -> !(each instanceof Position))
 			.toList();
-		int lock = findLock(method, passed);
-		Position subscription = (lock > 1 && method.isReactive()) ? (Position) passed.get(0) : null;
-		List<Advisor> inside = passed.subList(lock + 1, passed.size());
-		List<Advisor> outsideTransaction = inside.stream().takeWhile((advisor) -> !isTransactional(advisor)).toList();
-		boolean transactional = outsideTransaction.size() < inside.size();
+		Position first = (Position) advisors.get(0);
+		List<Step> all = Step.of(advisors, method);
+		List<Step> leading = all.stream().takeWhile((step) -> precedesLock(step.role(), method)).toList();
+		Position lock = leading.isEmpty() ? first : leading.get(leading.size() - 1).behind();
+		List<Step> locked = all.subList(leading.size(), all.size());
+		List<Step> early = locked.stream().takeWhile((step) -> step.role() != AdviceRole.TRANSACTION).toList();
+		boolean declared = early.size() < locked.size();
 		// In a proxy without a target, the last advice is the method
 		boolean hasTarget = !(proxy.getTargetSource() instanceof EmptyTargetSource)
 				&& method.method().getDeclaringClass().isAssignableFrom(method.type());
-		Position transaction = (!method.isReactive() && (transactional || hasTarget)) ? behindAdvice(outsideTransaction)
-				: null;
-		Position start = (hasTarget && (method.hasTokens() || method.hasMinHold() || method.hasKeyFromBean()))
-				? behindAdvice(inside.stream().filter((advisor) -> !isTransactional(advisor)).toList()) : null;
-		return new CallPath((Position) passed.get(lock), subscription, transaction, start, transactional);
+		int begin = (!method.isReactive() && (declared || hasTarget)) ? findTransaction(early) : 0;
+		boolean deniable = hasTarget && (method.hasTokens() || method.hasMinHold() || method.hasKeyFromBean())
+				&& locked.stream().anyMatch((step) -> step.role() != AdviceRole.TRANSACTION);
+		return new CallPath(lock, (method.isReactive() && !leading.isEmpty()) ? first : null,
+				behind(early.subList(0, begin), lock), deniable ? behind(locked, lock) : null,
+				declared && early.isEmpty(), (begins || method.isOnce()) ? early.subList(0, begin) : List.of(),
+				begins ? early.subList(begin, early.size()) : List.of());
 	}
 
-	/** Return the last position of a lock that only those kinds of advice precede. */
-	private static int findLock(LockedMethod method, List<Advisor> passed) {
-		int lock = 1;
-		boolean authorized = false;
-		for (int i = 2; i < passed.size() && !examinesSkippedResult(method); i++) {
-			Advisor advisor = passed.get(i);
-			if (advisor instanceof Position position) {
-				lock = (authorized && position.kind() == Kind.LOCK) ? i : lock;
-			}
-			else if (LockAdvisors.isAuthorizing(advisor.getAdvice())) {
-				authorized = true;
-			}
-			else if (LockAdvisors.isRecordingDelivery(advisor.getAdvice()) && !maySkip(method)) {
-				// It must see a busy lock, but would record a skipped call as complete
-				authorized = true;
-			}
-			else {
-				break;
-			}
+	/**
+	 * The record of a delivery must see a busy lock, and a denied result must not end the
+	 * lock of work that goes on. But both would take a skipped call for a run.
+	 */
+	private static boolean precedesLock(AdviceRole role, LockedMethod method) {
+		boolean maySkip = method.locks()
+			.stream()
+			.anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP || lock.leader() != null);
+		return switch (role) {
+			case AUTHORIZATION -> true;
+			case DELIVERY -> !maySkip;
+			case POST_AUTHORIZATION -> !maySkip && method.completion() != LockedMethod.Completion.RETURN;
+			default -> false;
+		};
+	}
+
+	/** Return how many steps precede the library's transaction. */
+	private static int findTransaction(List<Step> steps) {
+		int begin = steps.size();
+		for (int i = begin - 1; i >= 0 && !steps.get(i).role().precedesTransaction(); i--) {
+			begin = steps.get(i).role().precedesCommit() ? i : begin;
 		}
-		return lock;
+		return begin;
 	}
 
-	/** Spring Security would fail on the empty result of a skipped call. */
-	private static boolean examinesSkippedResult(LockedMethod method) {
-		return maySkip(method) && AFTER_AUTHORIZATION.stream().anyMatch(method::isAnnotatedWith);
-	}
-
-	private static boolean maySkip(LockedMethod method) {
-		return method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP || lock.leader() != null);
-	}
-
-	/** Return the last position among some advisors, if advice precedes it. */
-	private static @Nullable Position behindAdvice(List<Advisor> advisors) {
-		Position last = null;
-		boolean advised = false;
-		for (Advisor advisor : advisors) {
-			if (!(advisor instanceof Position position)) {
-				advised = true;
-			}
-			else if (advised && position.kind() != Kind.LOCK) {
-				last = position;
-			}
-		}
-		return last;
-	}
-
-	private static boolean isTransactional(Advisor advisor) {
-		return LockAdvisors.isTransactional(advisor.getAdvice());
+	/** Return the position behind some steps, unless it is that of the lock. */
+	private static @Nullable Position behind(List<Step> steps, Position lock) {
+		Position last = steps.isEmpty() ? lock : steps.get(steps.size() - 1).behind();
+		return last.equals(lock) ? null : last;
 	}
 
 	boolean uses(Position position) {
-		return Stream.of(this.lock, this.subscription, this.transaction, this.start).anyMatch(position::equals);
+		return Stream.of(this.lock, this.subscription, this.transaction, this.start).anyMatch(position::equals)
+				|| before(position, this.outside) != null || before(position, this.inside) != null;
+	}
+
+	/** Return the step that a position follows, if it is one of these. */
+	static @Nullable Step before(Position position, List<Step> steps) {
+		return steps.stream().filter((step) -> step.behind().equals(position)).findFirst().orElse(null);
+	}
+
+	/**
+	 * A piece of advice that applies to the method.
+	 *
+	 * @param behind the next position; the last one for advice that was added too late
+	 */
+	record Step(Advisor advisor, AdviceRole role, Position behind) {
+
+		private static List<Step> of(List<Advisor> advisors, LockedMethod method) {
+			List<Advisor> applied = advisors.stream().filter((each) -> LockAdvisors.surrounds(each, method)).toList();
+			List<Step> steps = new ArrayList<>();
+			for (Advisor advisor : applied) {
+				int next = Math.min(advisors.indexOf(advisor) + 1, advisors.size() - 1);
+				while (!(advisors.get(next) instanceof Position)) {
+					next--;
+				}
+				steps.add(new Step(advisor, AdviceRole.of(advisor, method, applied), (Position) advisors.get(next)));
+			}
+			return steps;
+		}
+
 	}
 
 }

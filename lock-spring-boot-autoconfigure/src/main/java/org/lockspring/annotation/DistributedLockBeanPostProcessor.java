@@ -31,9 +31,9 @@ import org.springframework.util.ClassUtils;
 /**
  * Creates a proxy around each bean with {@link DistributedLock} methods. If the bean has
  * a proxy already, the lock is added to it outside of transactions and aspects. Only
- * Spring Security precedes it, unless other advice precedes that in turn. A transaction
- * that the library begins starts where {@code @Transactional} starts it, or else behind
- * all advice.
+ * Spring Security's check of the caller precedes it, unless other advice precedes that in
+ * turn. A transaction that the library begins follows the aspects that precede
+ * {@code @Transactional}, and contains post-authorization and caching.
  * <p>
  * The {@linkplain #setOrder order} is that of this post-processor, not of an advisor: a
  * post-processor with a larger number is applied later, and its advice lies further

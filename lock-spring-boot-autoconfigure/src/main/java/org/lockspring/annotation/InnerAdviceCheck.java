@@ -56,8 +56,7 @@ final class InnerAdviceCheck {
 					&& LockAdvisors.appliesTo(advisor, method)))
 			.toList();
 		int behind = inside.size();
-		while (behind > 0 && !(inside.get(behind - 1) instanceof Position
-				|| inside.get(behind - 1).getAdvice() instanceof LockInterceptor)) {
+		while (behind > 0 && !(inside.get(behind - 1).getAdvice() instanceof LockInterceptor)) {
 			behind--;
 		}
 		// Advice without a pointcut implements the proxy, as in a repository

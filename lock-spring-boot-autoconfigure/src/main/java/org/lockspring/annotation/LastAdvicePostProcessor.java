@@ -8,8 +8,8 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.Role;
 
 /**
- * Keeps the last {@link Position} of a proxy behind later advice, such as method
- * validation. It has no order, so that it runs after the post-processors that add it.
+ * Puts a {@link Position} behind later advice of a proxy, such as method validation. It
+ * has no order, so that it runs after the post-processors that add it.
  */
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 final class LastAdvicePostProcessor implements BeanPostProcessor, AopInfrastructureBean {

@@ -49,19 +49,6 @@ final class LockAdvisors {
 		return isInstance(advice, TRANSACTION_ADVICE);
 	}
 
-	/** Return whether an advice belongs to Spring Security, which is optional. */
-	static boolean isAuthorizing(Advice advice) {
-		return advice.getClass().getName().startsWith("org.springframework.security.");
-	}
-
-	/**
-	 * Return whether an advice records the outcome of an event's delivery, as that of the
-	 * optional Spring Modulith does. It only repeats failures that it has seen.
-	 */
-	static boolean isRecordingDelivery(Advice advice) {
-		return advice.getClass().getName().startsWith("org.springframework.modulith.events.support.Completion");
-	}
-
 	/** Return whether an advisor runs code of its own around a method. */
 	static boolean surrounds(Advisor advisor, LockedMethod method) {
 		// Spring Retry's advisor is an introduction too

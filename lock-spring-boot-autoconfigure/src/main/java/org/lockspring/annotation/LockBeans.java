@@ -1,6 +1,8 @@
 package org.lockspring.annotation;
 
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 import org.lockspring.LockMode;
@@ -11,6 +13,7 @@ import org.lockspring.core.LockOperations;
 import org.lockspring.internal.LocalTransactions;
 
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.util.function.SingletonSupplier;
 
 /** The beans that locked calls use. Each is obtained at the first call that needs it. */
@@ -26,7 +29,12 @@ final class LockBeans {
 
 	private final Supplier<LockMistakes> mistakes;
 
+	private final BeanFactory beanFactory;
+
+	private final Map<CacheInterceptor, CacheRepair> repairs = new ConcurrentHashMap<>();
+
 	LockBeans(BeanFactory beanFactory) {
+		this.beanFactory = beanFactory;
 		this.operations = SingletonSupplier.of(() -> beanFactory.getBean(LockOperations.class));
 		this.inTransactions = SingletonSupplier.of(() -> beanFactory.getBeanProvider(LockBackends.class)
 			.stream()
@@ -47,6 +55,10 @@ final class LockBeans {
 
 	OnceCalls once() {
 		return this.once;
+	}
+
+	CacheRepair repair(CacheInterceptor advice) {
+		return this.repairs.computeIfAbsent(advice, (absent) -> new CacheRepair(advice, this.beanFactory));
 	}
 
 	/** Return whether a lock belongs to a transaction, and is no lease. */

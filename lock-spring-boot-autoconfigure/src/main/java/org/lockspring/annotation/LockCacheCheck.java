@@ -1,9 +1,12 @@
 package org.lockspring.annotation;
 
 import java.util.Collection;
+import java.util.Objects;
 
 import org.lockspring.assumption.LockMistakes;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cache.interceptor.CachePutOperation;
@@ -11,14 +14,34 @@ import org.springframework.cache.interceptor.CacheableOperation;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 
-/**
- * Reports a cached method whose lock is outside of the cache, so that cache hits need it.
- */
+/** Reports a cached method whose lock does not cover what its author expects. */
 final class LockCacheCheck {
 
 	private LockCacheCheck() {
 	}
 
+	/** Report a cache that other advice keeps outside of the lock of a transaction. */
+	static void checkPath(LockedMethod method, CallPath path, LockBeans beans) {
+		if (path.outside().stream().anyMatch((step) -> stores(step, method))
+				&& method.locks().stream().anyMatch(beans::isInTransaction)) {
+			beans.mistakes()
+				.suspect(method.toString(),
+						"its result is cached after its transaction has released the lock, because an aspect or a retry "
+								+ "between them must precede that transaction. An older result can replace a newer one",
+						"Make the method @Transactional, and give that advice a lower @Order than the caching has");
+		}
+	}
+
+	private static boolean stores(CallPath.Step step, LockedMethod method) {
+		if (!(step.advisor().getAdvice() instanceof CacheInterceptor cache)) {
+			return step.role() == AdviceRole.CACHING;
+		}
+		Collection<CacheOperation> operations = Objects.requireNonNull(cache.getCacheOperationSource())
+			.getCacheOperations(method.method(), method.type());
+		return operations != null && !operations.stream().allMatch(CacheEvictOperation.class::isInstance);
+	}
+
+	/** Report a lock that is outside of the cache, so that cache hits need it. */
 	static void check(BeanFactory beanFactory, LockedMethod method, LockMistakes mistakes) {
 		if (method.locks().stream().allMatch((lock) -> lock.leader() != null)) {
 			return;

@@ -16,6 +16,7 @@ import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.leader.LeaderElection;
 
+import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
@@ -34,6 +35,9 @@ final class LockInterceptor implements MethodInterceptor {
 
 	private final Function<LockedMethod, CallPath> paths;
 
+	/** {@code null} for a woven method, or in a proxy that cannot be changed. */
+	private final @Nullable Position position;
+
 	private final Supplier<ReactiveLocking> reactive;
 
 	private final ObjectProvider<LeaderElection> candidates;
@@ -48,6 +52,7 @@ final class LockInterceptor implements MethodInterceptor {
 		this.beans = new LockBeans(beanFactory);
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
 		this.paths = (method) -> CallPath.DIRECT;
+		this.position = null;
 		this.reactive = SingletonSupplier.of(() -> new ReactiveLocking(beanFactory.getBean(ReactiveLockTemplate.class),
 				beanFactory.getBeanProvider(ReactiveSenderLocks.class)));
 		this.candidates = beanFactory.getBeanProvider(LeaderElection.class);
@@ -55,20 +60,25 @@ final class LockInterceptor implements MethodInterceptor {
 		this.senders = SingletonSupplier.of(() -> beanFactory.getBean(SenderLocks.class));
 	}
 
-	private LockInterceptor(LockInterceptor shared, Function<LockedMethod, CallPath> paths) {
+	private LockInterceptor(LockInterceptor shared, Position position, Function<LockedMethod, CallPath> paths) {
 		this.methods = shared.methods;
 		this.beans = shared.beans;
 		this.innerAdvice = shared.innerAdvice;
 		this.paths = paths;
+		this.position = position;
 		this.reactive = shared.reactive;
 		this.candidates = shared.candidates;
 		this.elections = shared.elections;
 		this.senders = shared.senders;
 	}
 
-	/** Return the interceptor for one proxy. */
-	LockInterceptor on(Function<LockedMethod, CallPath> paths) {
-		return new LockInterceptor(this, paths);
+	/** Return the interceptor for one position of a proxy. */
+	LockInterceptor at(Position position, Function<LockedMethod, CallPath> paths) {
+		return new LockInterceptor(this, position, paths);
+	}
+
+	LockBeans beans() {
+		return this.beans;
 	}
 
 	LockedMethods methods() {
@@ -83,8 +93,16 @@ final class LockInterceptor implements MethodInterceptor {
 	@SuppressWarnings("NullAway") // it does not see that a callback may return null
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
 		LockedMethod method = this.methods.of(invocation);
+		CallPath path = this.paths.apply(method);
+		if (this.position != null && this.position.equals(path.subscription())) {
+			var unused = MethodStart.of(invocation, path);
+			return ReactiveLocking.startOver(method, invocation);
+		}
+		if (this.position != null && !this.position.equals(path.lock())) {
+			return LockedCall.reach(this.position, path, (ProxyMethodInvocation) invocation);
+		}
 		if (method.isReactive()) {
-			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, this.paths.apply(method)));
+			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, path));
 		}
 		PlannedSubmission submission = method.submission();
 		if (submission != null) {

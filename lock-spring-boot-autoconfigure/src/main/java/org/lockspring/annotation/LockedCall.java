@@ -1,8 +1,10 @@
 package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 import org.aopalliance.intercept.MethodInvocation;
@@ -11,12 +13,13 @@ import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.LockRun;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.annotation.AdvicePassage.Rest;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.PendingAdvice;
+import org.lockspring.internal.RepeatableWork;
 
 import org.springframework.aop.ProxyMethodInvocation;
 
@@ -48,15 +51,12 @@ final class LockedCall {
 	/** {@code null} unless advice lies between leases and the transaction's position. */
 	private final @Nullable PendingAdvice advice;
 
+	private final AdvicePassage passage;
+
 	private volatile @Nullable LockLease lease;
 
 	/** Whether the wait for the tick needs the database that the advice chooses. */
 	private volatile boolean unadmitted;
-
-	/** The run that has already done the work. */
-	private volatile @Nullable LockRun found;
-
-	private volatile @Nullable WorkAlreadyDoneException done;
 
 	/**
 	 * Prepare a call.
@@ -68,6 +68,7 @@ final class LockedCall {
 		this.path = path;
 		this.invocation = invocation;
 		this.start = MethodStart.of(invocation, path);
+		this.passage = new AdvicePassage(beans, method, path);
 		List<PlannedLock> planned = method.locks(invocation.getThis(), invocation.getArguments());
 		List<PlannedLock> locks = (!method.hasTokens() || isOneTransaction()) ? planned
 				: planned.stream().map(PlannedLock::withoutTransaction).toList();
@@ -78,7 +79,7 @@ final class LockedCall {
 		if (path.start() != null && method.hasKeyFromBean()) {
 			new ChangedKeyCheck(method, planned, beans.mistakes()).attachTo((ProxyMethodInvocation) invocation);
 		}
-		if (advised) {
+		if (advised || !path.inside().isEmpty()) {
 			((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, this);
 		}
 	}
@@ -93,23 +94,17 @@ final class LockedCall {
 	}
 
 	/** Continue the call of an invocation at a position behind its lock. */
-	static @Nullable Object reach(Position.Kind position, MethodInvocation invocation) throws Throwable {
-		ProxyMethodInvocation proxied = (ProxyMethodInvocation) invocation;
-		if (proxied.getUserAttribute(ATTRIBUTE) instanceof LockedCall call
-				&& Objects.requireNonNull(call.path.transaction()).kind() == position) {
-			ChainIndex here = new ChainIndex(invocation);
-			try {
-				return call.begin(() -> proceed(position, proxied));
-			}
-			finally {
-				here.rewind();
-			}
+	static @Nullable Object reach(Position here, CallPath path, ProxyMethodInvocation invocation) throws Throwable {
+		if (!(invocation.getUserAttribute(ATTRIBUTE) instanceof LockedCall call)) {
+			return proceed(here, path, invocation);
 		}
-		return proceed(position, proxied);
+		return call.passage.pass(here, invocation,
+				() -> here.equals(path.transaction()) ? call.begin(here, invocation) : proceed(here, path, invocation));
 	}
 
-	private static @Nullable Object proceed(Position.Kind position, ProxyMethodInvocation invocation) throws Throwable {
-		if (position == Position.Kind.METHOD) {
+	private static @Nullable Object proceed(Position here, CallPath path, ProxyMethodInvocation invocation)
+			throws Throwable {
+		if (here.equals(path.start())) {
 			ChangedKeyCheck.reached(invocation);
 			MethodStart.reached(invocation);
 		}
@@ -117,65 +112,82 @@ final class LockedCall {
 	}
 
 	/** Continue at the transaction's position. */
-	private @Nullable Object begin(Rest rest) throws Throwable {
-		if (this.advice != null && !this.advice.postponed().isEmpty()) {
-			this.beans.returnIdleConnections();
-			this.advice.postponed().forEach(Runnable::run);
+	private @Nullable Object begin(Position here, ProxyMethodInvocation invocation) throws Throwable {
+		ChainIndex index = new ChainIndex(invocation);
+		Rest rest = () -> this.passage.authorize(proceed(here, this.path, invocation), invocation);
+		try {
+			if (this.advice != null && !this.advice.postponed().isEmpty()) {
+				this.beans.returnIdleConnections();
+				this.advice.postponed().forEach(Runnable::run);
+			}
+			if (!this.inner.isEmpty()) {
+				return run(rest);
+			}
+			if (this.unadmitted) {
+				this.beans.once().admit(this.method, this.outer.get(0));
+			}
+			Object result = this.method.isOnce() ? runOnce(this.outer.get(0), Objects.requireNonNull(this.lease), rest)
+					: rest.proceed();
+			this.passage.ended(true);
+			return result;
 		}
-		if (!this.inner.isEmpty()) {
-			return run(rest);
+		finally {
+			this.passage.ended(false);
+			index.rewind();
 		}
-		if (this.unadmitted) {
-			this.beans.once().admit(this.method, this.outer.get(0));
-		}
-		return this.method.isOnce() ? runOnce(this.outer.get(0), Objects.requireNonNull(this.lease), rest)
-				: rest.proceed();
 	}
 
 	/**
 	 * Acquire the locks of a position, all or none, and continue under them.
-	 * @param rest {@code null} at the lock's position
+	 * @param rest {@code null} at the lock's position, which decides what the caller of a
+	 * refused call learns
 	 */
 	@SuppressWarnings({ "NullAway", "unchecked" }) // the result may be null or a stage
 	@Nullable Object run(@Nullable Rest rest) throws Throwable {
 		List<PlannedLock> locks = (rest != null) ? this.inner : this.outer;
 		if (locks.isEmpty()) {
-			return this.invocation.proceed();
+			return end(this.passage.proceed(this.invocation::proceed), rest);
 		}
 		Section section = new Section(locks, rest, rest != null || this.path.transaction() == null);
 		if (!admit(locks.get(0), section)) {
-			return this.method.skipped();
+			this.passage.refuse(new Refusal(this.method, false, null));
+			return end(null, rest);
 		}
 		MethodCallback<?, Throwable> work = RetryInterceptor.attempt(this.method, section.requests, section);
-		Object result;
+		Object result = null;
 		try {
 			section.acquiring();
 			result = (this.method.completion() == LockedMethod.Completion.FUTURE)
 					? this.beans.operations()
 						.executeAllAsync(section.requests, (MethodCallback<CompletionStage<Object>, Throwable>) work)
 					: this.beans.operations().executeAll(section.requests, work);
+			this.passage.ended(true);
 		}
 		catch (LockOutcomeUnknownException ex) {
-			if (this.found == null) {
+			// A refused call has done nothing
+			if (this.passage.refusal() == null) {
 				throw ex;
 			}
-			// This call has done nothing
-			result = this.method.skipped();
 		}
 		catch (LockNotAcquiredException ex) {
+			boolean skips = PlannedLock.skips(locks, ex) && !Thread.currentThread().isInterrupted();
 			// The method itself may throw it, for another lock
-			if (section.begun || !PlannedLock.skips(locks, ex) || Thread.currentThread().isInterrupted()) {
+			if (section.begun || (!skips && (rest == null || this.passage.isRetried()))) {
 				throw ex;
 			}
-			return this.method.skipped();
+			this.passage.refuse(new Refusal(this.method, false, skips ? null : ex));
 		}
 		finally {
 			section.acquired();
+			this.passage.ended(false);
 		}
-		if (section.refusal != null) {
-			throw section.refusal;
-		}
-		return result;
+		return end(result, rest);
+	}
+
+	/** At the lock's position, replace the result of a refused call. */
+	private @Nullable Object end(@Nullable Object result, @Nullable Rest rest) {
+		Refusal last = this.passage.refusal();
+		return (last != null && rest == null) ? last.tellCaller(this.method) : result;
 	}
 
 	private boolean admit(PlannedLock lock, Section section) {
@@ -194,26 +206,12 @@ final class LockedCall {
 
 	/** Run the method, unless its work has been done in the current period. */
 	private @Nullable Object runOnce(PlannedLock lock, LockLease held, Rest rest) throws Throwable {
-		this.found = null;
-		Object result = this.beans.once().execute(this.method, lock, held, new Work(rest), (run) -> {
-			this.found = run;
+		return this.beans.once().execute(this.method, lock, held, new Work(rest), (run) -> {
+			// Thrown under the lock, it would roll back a transaction that has the lock
+			boolean fails = lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method);
+			this.passage.refuse(new Refusal(this.method, true, fails ? new WorkAlreadyDoneException(run) : null));
 			return this.method.skipped();
 		});
-		LockRun run = this.found;
-		if (run != null && lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method)) {
-			WorkAlreadyDoneException refusal = new WorkAlreadyDoneException(run);
-			this.done = refusal;
-			throw refusal;
-		}
-		return result;
-	}
-
-	/** The advice that follows a position, and the method. */
-	@FunctionalInterface
-	interface Rest {
-
-		@Nullable Object proceed() throws Throwable;
-
 	}
 
 	/** Calls the locked method. A lambda inside it would add a frame to stack traces. */
@@ -237,7 +235,7 @@ final class LockedCall {
 	}
 
 	/** The work that is done once. */
-	private final class Work extends Callback implements DeniableWork {
+	private final class Work extends Callback implements DeniableWork, RepeatableWork {
 
 		private final Rest rest;
 
@@ -256,6 +254,11 @@ final class LockedCall {
 			return LockedCall.this.start.hasStarted();
 		}
 
+		@Override
+		public Set<Instant> runs() {
+			return LockedCall.this.passage.runs();
+		}
+
 	}
 
 	/** What runs under the locks of one position. */
@@ -272,8 +275,6 @@ final class LockedCall {
 		private final boolean last;
 
 		private volatile boolean begun;
-
-		private volatile @Nullable WorkAlreadyDoneException refusal;
 
 		Section(List<PlannedLock> locks, @Nullable Rest rest, boolean last) {
 			this.locks = locks;
@@ -306,7 +307,8 @@ final class LockedCall {
 				Object result = (this.last && LockedCall.this.method.isOnce())
 						? runOnce(this.locks.get(0), held,
 								(this.rest != null) ? this.rest : LockedCall.this.invocation::proceed)
-						: (this.rest != null) ? this.rest.proceed() : LockedCall.this.invocation.proceed();
+						: (this.rest != null) ? this.rest.proceed() : this.last ? LockedCall.this.invocation.proceed()
+								: LockedCall.this.passage.proceed(LockedCall.this.invocation::proceed);
 				if (LockedCall.this.method.completion() != LockedMethod.Completion.FUTURE) {
 					return result;
 				}
@@ -315,17 +317,9 @@ final class LockedCall {
 				ended = LockedCall.this.start.hasStarted();
 				return ended ? stage : stage.whenComplete((value, failure) -> end.run());
 			}
-			catch (WorkAlreadyDoneException ex) {
-				if (!ex.equals(LockedCall.this.done)) {
-					throw ex;
-				}
-				// Thrown under the lock, it would roll back a transaction that has the
-				// lock
-				this.refusal = ex;
-				return LockedCall.this.method.skipped();
-			}
 			finally {
-				if (ended && LockedCall.this.found == null) {
+				Refusal refusal = LockedCall.this.passage.refusal();
+				if (ended && (refusal == null || !refusal.isDuplicate())) {
 					end.run();
 				}
 			}

@@ -5,13 +5,12 @@ import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.UsedLease;
 
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** Tells whether a call has come through the advice between its lock and its method. */
-final class MethodStart implements DeniableWork {
+final class MethodStart {
 
 	private static final String ATTRIBUTE = MethodStart.class.getName();
 
@@ -46,8 +45,7 @@ final class MethodStart implements DeniableWork {
 		}
 	}
 
-	@Override
-	public boolean hasStarted() {
+	boolean hasStarted() {
 		return this.started;
 	}
 

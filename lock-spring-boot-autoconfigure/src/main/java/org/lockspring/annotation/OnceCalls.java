@@ -12,6 +12,7 @@ import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.CurrentOnce;
+import org.lockspring.internal.RepeatableWork;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.OnceJob;
 import org.springframework.beans.factory.BeanFactory;
@@ -62,12 +63,20 @@ final class OnceCalls {
 		Object outer = CurrentOnce.method();
 		CurrentOnce.set(job.repeatFailed() ? method : outer);
 		try {
-			return this.runs.get().execute(lease, job, work, (run) -> {
+			Object result = this.runs.get().execute(lease, job, work, (run) -> {
 				// A skipped call writes nothing, and must not be reported for an unused
 				// token
 				var unused = lease.fencingToken();
 				return done.apply(run);
 			});
+			if (work instanceof RepeatableWork call && call.runs().size() > 1) {
+				this.mistakes.get()
+					.suspect(method.toString(),
+							"its advice calls it in several databases. If the work is done in one of them, that ends "
+									+ "the advice, so a failed run in a later one is not repeated",
+							"Loop over the tenants in the caller, and put the tenant into the key");
+			}
+			return result;
 		}
 		catch (WorkAlreadyDoneException inner) {
 			// The method's own work is reported through 'done'

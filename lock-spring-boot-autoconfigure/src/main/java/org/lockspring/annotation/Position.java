@@ -7,51 +7,34 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 
 /**
- * A place among the advice of a proxy at which a locked call may have something to do.
+ * A place between two advisors of a proxy, at which a locked call may have something to
+ * do.
  */
 final class Position extends StaticMethodMatcherPointcutAdvisor {
 
-	private final Kind kind;
+	private final transient Chain chain;
 
-	private final transient Selection selection;
-
-	Position(Kind kind, MethodInterceptor advice, Selection selection) {
-		super(advice);
-		this.kind = kind;
-		this.selection = selection;
+	Position(Chain chain) {
+		this.chain = chain;
+		setAdvice(chain.adviceAt(this));
 	}
 
-	Kind kind() {
-		return this.kind;
+	/** Return another position for the same proxy. */
+	Position sibling() {
+		return new Position(this.chain);
 	}
 
 	@Override
 	public boolean matches(Method method, Class<?> targetClass) {
-		return this.selection.uses(this, method, targetClass);
+		return this.chain.uses(this, method, targetClass);
 	}
 
-	enum Kind {
+	/** The owner of a proxy's positions. */
+	interface Chain {
 
-		/**
-		 * In front of all advice, for a reactive method whose lock lies further inside.
-		 */
-		SUBSCRIPTION,
+		MethodInterceptor adviceAt(Position position);
 
-		/** In front of all advice, or behind authorization. */
-		LOCK,
-
-		/** Directly in front of the advice that begins a transaction. */
-		TRANSACTION,
-
-		/** Behind all advice. */
-		METHOD
-
-	}
-
-	/** Tells which positions the calls of a method pass. */
-	@FunctionalInterface
-	interface Selection {
-
+		/** Return whether the calls of a method have something to do at a position. */
 		boolean uses(Position position, Method method, Class<?> targetClass);
 
 	}

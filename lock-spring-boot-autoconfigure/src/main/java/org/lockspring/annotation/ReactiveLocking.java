@@ -18,6 +18,7 @@ import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.internal.submission.ReactiveSubmissions;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.ReactiveAdapter;
@@ -112,9 +113,11 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 		@Nullable Object[] args = invocation.getArguments();
 		try {
 			// An invocation can proceed only once, and there may be several subscriptions
-			return adapter.toPublisher(
-					((ProxyMethodInvocation) invocation).invocableClone(coroutine ? CoroutineLeases.addTo(args) : args)
-						.proceed());
+			MethodInvocation clone = ((ProxyMethodInvocation) invocation)
+				.invocableClone(coroutine ? CoroutineLeases.addTo(args) : args);
+			// Aspects look for it on their thread, which may not be that of earlier
+			// advice
+			return adapter.toPublisher(ExposeInvocationInterceptor.INSTANCE.invoke(clone));
 		}
 		catch (Throwable ex) {
 			return Mono.error(ex);

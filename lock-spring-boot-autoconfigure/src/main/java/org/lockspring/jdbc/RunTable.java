@@ -43,8 +43,9 @@ record RunTable(JdbcSession session) {
 
 	private static final String ROW = " WHERE name = :name AND period = :period";
 
+	/** A run that has failed can end again, if advice repeats its call. */
 	private static final String END = "UPDATE lock_run SET outcome = :outcome, millis = :millis" + ROW
-			+ " AND outcome = :before";
+			+ " AND outcome IN (:before, '" + Outcome.FAILED + "')";
 
 	private static final DateTimeFormatter WITH_OFFSET = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ssxxx",
 			Locale.ROOT);

@@ -3,9 +3,13 @@ package org.lockspring.once;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
@@ -23,6 +27,7 @@ import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.DeniableWork;
+import org.lockspring.internal.RepeatableWork;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -184,14 +189,43 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 	 * @return the result
 	 * @throws Throwable the exception of the method or of its transaction
 	 */
+	@SuppressWarnings("NullAway") // the result is not used if another run is found
 	public <T extends @Nullable Object> T execute(LockLease lease, OnceJob job, MethodCallback<T, Throwable> callback,
 			Function<LockRun, T> done) throws Throwable {
-		String name = this.names.of(lease.key());
 		Instant now = this.store.now();
-		RunPeriod period = job.periods().isPeriodic() ? job.periods().containing(now) : null;
-		TransactionLocks.Call call = new TransactionLocks.Call(callback.method(), callback.type());
-		TransactionLocks.Section<T> work = new RunWork<>(period, callback, lease);
-		Function<LockRun, T> skipped = (other) -> done.apply(withKey(other));
+		RunWork<T> work = new RunWork<>(job.periods().isPeriodic() ? job.periods().containing(now) : null, callback,
+				lease);
+		Set<Instant> own = (callback instanceof RepeatableWork call) ? call.runs() : new HashSet<>();
+		AtomicReference<@Nullable LockRun> found = new AtomicReference<>();
+		// A failed run that is not repeated stays, but advice may retry the call
+		boolean remembered = !job.repeatFailed();
+		try {
+			T result = executeUnlessFound(job, now, work, (other) -> {
+				found.set(other);
+				return null;
+			});
+			remembered = true;
+			if (found.get() == null) {
+				return result;
+			}
+		}
+		finally {
+			if (remembered && found.get() == null && work.hasStarted()) {
+				own.add(now.truncatedTo(ChronoUnit.MILLIS));
+			}
+		}
+		LockRun run = Objects.requireNonNull(found.get());
+		if (!own.contains(run.startedAt().truncatedTo(ChronoUnit.MILLIS)) || !run.instance().equals(this.instance)) {
+			return done.apply(withKey(run));
+		}
+		return job.repeatFailed() ? work.run(List.of()) : executeAdded(run, null, work, done);
+	}
+
+	private <T extends @Nullable Object> T executeUnlessFound(OnceJob job, Instant now, RunWork<T> work,
+			Function<LockRun, T> skipped) throws Throwable {
+		String name = this.names.of(work.lease().key());
+		RunPeriod period = work.period();
+		TransactionLocks.Call call = new TransactionLocks.Call(work.callback().method(), work.callback().type());
 		if (period == null) {
 			LockRun run = new LockRun(name, RunPeriods.FOREVER, null, Outcome.STARTED, this.instance, now,
 					Duration.ZERO);
