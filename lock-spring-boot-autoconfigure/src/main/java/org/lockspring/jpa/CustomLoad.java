@@ -7,14 +7,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
+import org.hibernate.CacheMode;
+import org.hibernate.FlushMode;
+import org.hibernate.Hibernate;
+import org.hibernate.Interceptor;
+import org.hibernate.Session;
+import org.hibernate.SessionFactory;
+import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.event.spi.EventType;
 import org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl;
 import org.hibernate.persister.entity.AbstractEntityPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.query.named.NamedQueryMemento;
-
-import org.springframework.beans.DirectFieldAccessor;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.PrivateMember;
 
 /**
  * Finds code of the application that takes part in loading an entity. The entity can then
@@ -48,6 +56,39 @@ final class CustomLoad {
 			.findFirst();
 	}
 
+	/**
+	 * Load an entity into a new session, as the caller's session would load it now. A
+	 * stateless session bypasses the interceptor and the listeners.
+	 * @param id a copy of the entity's id
+	 * @return its attributes; {@code null} if a new load cannot show what the code does
+	 */
+	@SuppressWarnings({ "deprecation", "removal" }) // Hibernate 6.6 has no other methods
+	static @Nullable Object @Nullable [] repeat(EventSource session, EntityPersister persister, @Nullable Object id) {
+		Interceptor interceptor = session.getInterceptor();
+		if (hasLoader(persister) || persister.canUseReferenceCacheEntries()
+				|| interceptor.getEntity(persister.getEntityName(), id) != null) {
+			return null;
+		}
+		SessionFactory factory = session.getFactory();
+		try (Session other = factory.withOptions()
+			.connection(session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection())
+			.tenantIdentifier(session.getTenantIdentifierValue())
+			.statementInspector(session.getJdbcSessionContext().getStatementInspector())
+			.jdbcTimeZone(session.getJdbcTimeZone())
+			.interceptor(new OnLoad(interceptor))
+			.autoJoinTransactions(false)
+			.flushMode(FlushMode.MANUAL)
+			.openSession()) {
+			other.setCacheMode(CacheMode.IGNORE);
+			Object copy = Hibernate.unproxy(other.get(persister.getEntityName(), id));
+			if (copy == null) {
+				return null;
+			}
+			EntityEntry entry = ((EventSource) other).getPersistenceContextInternal().getEntry(copy);
+			return Objects.requireNonNullElseGet(entry.getLoadedState(), () -> persister.getValues(copy));
+		}
+	}
+
 	static boolean hasLoader(EntityPersister persister) {
 		return persister instanceof AbstractEntityPersister standard
 				&& standard.getSingleIdLoader() instanceof SingleIdEntityLoaderProvidedQueryImpl;
@@ -60,11 +101,8 @@ final class CustomLoad {
 		if (!hasLoader(persister)) {
 			return Optional.empty();
 		}
-		// Hibernate has no method that returns it
-		Object query = new DirectFieldAccessor(((AbstractEntityPersister) persister).getSingleIdLoader())
-			.getPropertyValue("namedQueryMemento");
-		return (query instanceof NamedQueryMemento<?> named) ? Optional.of(named.getRegistrationName())
-				: Optional.empty();
+		return PrivateMember.LOADER_QUERY.get(((AbstractEntityPersister) persister).getSingleIdLoader())
+			.map((query) -> (query instanceof NamedQueryMemento<?> named) ? named.getRegistrationName() : null);
 	}
 
 	private static Stream<Class<?>> interceptors(EventSource session) {
@@ -80,6 +118,16 @@ final class CustomLoad {
 			.<Object>flatMap((event) -> StreamSupport
 				.stream(registry.getEventListenerGroup(event).listeners().spliterator(), false))
 			.map(Object::getClass);
+	}
+
+	/** The interceptor's other callbacks are about the caller's session. */
+	private record OnLoad(Interceptor interceptor) implements Interceptor {
+
+		@Override
+		public boolean onLoad(Object entity, Object id, Object[] state, String[] names, Type[] types) {
+			return this.interceptor.onLoad(entity, id, state, names, types);
+		}
+
 	}
 
 }

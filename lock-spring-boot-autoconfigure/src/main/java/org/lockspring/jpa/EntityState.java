@@ -3,6 +3,7 @@ package org.lockspring.jpa;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 import org.hibernate.LockMode;
@@ -80,11 +81,23 @@ final class EntityState {
 	 * Return the attributes whose difference from the row means that someone has written.
 	 * @param unverified receives the reason if the differences could have another cause
 	 */
-	int[] stale(IntStream attributes, @Nullable Object[] row, Consumer<String> unverified) {
+	int[] stale(IntStream attributes, @Nullable Object[] row, RowReader reader, Consumer<String> unverified) {
 		int[] different = attributes.filter((i) -> isStale(i, row)).toArray();
 		Optional<String> code = (different.length > 0) ? CustomLoad.of(this.session, this.persister) : Optional.empty();
-		code.map("it differs from its row, and %s may be the cause"::formatted).ifPresent(unverified);
-		return code.isPresent() ? new int[0] : different;
+		if (code.isEmpty()) {
+			return different;
+		}
+		// A new load shows the attributes that the code changes, and into what
+		@Nullable Object[] loaded = reader.loadAsCaller(this.entry);
+		if (loaded != null) {
+			IntPredicate untouched = (i) -> this.values.isStored(this.types[i], loaded[i], row[i]);
+			if (IntStream.of(different)
+				.allMatch(untouched.or((i) -> this.values.isStored(this.types[i], this.known[i], loaded[i])))) {
+				return IntStream.of(different).filter(untouched).toArray();
+			}
+		}
+		unverified.accept("it differs from its row, and %s may be the cause".formatted(code.get()));
+		return new int[0];
 	}
 
 	private boolean isStale(int attribute, @Nullable Object[] row) {

@@ -60,7 +60,7 @@ final class LoadedEntity {
 		@Nullable Object[] known = this.state.known();
 		@Nullable Object[] stored = new StoredRow(this.values, reader, this.entry, known).attributes(copy, unverified);
 		new HiddenTargets(this.managed, reader, this.state.hasWrittenRow()).restore(known, stored);
-		int[] stale = this.state.stale(this.state.attributes(), stored, unverified);
+		int[] stale = this.state.stale(this.state.attributes(), stored, reader, unverified);
 		List<LoadedCollection> collections = loaded.stream()
 			.map((collection) -> read(collection, reader, copy))
 			.toList();

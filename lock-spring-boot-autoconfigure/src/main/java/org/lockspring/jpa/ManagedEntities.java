@@ -34,15 +34,16 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 	/**
 	 * Compare all entities and loaded collections with the database, then refresh what is
 	 * stale. An entity that cannot be compared stays as it is.
+	 * @return the entities that have {@linkplain ManagedEntity#doubts() doubts}
 	 * @throws OptimisticLockingFailureException if an entity is stale, and cannot be
 	 * refreshed without losing a change. Nothing has been refreshed then
 	 */
-	void refresh() {
+	List<ManagedEntity> refresh() {
 		Map<EntityPersister, List<ManagedEntity>> types = entities()
 			.filter((managed) -> managed.entry().isExistsInDatabase())
 			.collect(Collectors.groupingBy(ManagedEntity::persister, LinkedHashMap::new, Collectors.toList()));
 		if (types.isEmpty()) {
-			return;
+			return List.of();
 		}
 		var collections = loadedCollections();
 		List<Runnable> refreshes = new ArrayList<>();
@@ -58,6 +59,7 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 			});
 			refreshes.forEach(Runnable::run);
 		}
+		return types.values().stream().flatMap(List::stream).filter((each) -> !each.doubts().isEmpty()).toList();
 	}
 
 	/** A version that has not changed vouches for the row, but not for collections. */
@@ -117,7 +119,8 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 			.filter((managed) -> managed.getValue().getStatus() == Status.MANAGED
 					|| managed.getValue().getStatus() == Status.READ_ONLY)
 			.filter((managed) -> Hibernate.isInitialized(managed.getKey()))
-			.map((managed) -> new ManagedEntity(this.session, managed.getKey(), managed.getValue(), this.reports));
+			.map((managed) -> new ManagedEntity(this.session, managed.getKey(), managed.getValue(), this.reports,
+					new ArrayList<>(0)));
 	}
 
 	private IdentityHashMap<Object, List<PersistentCollection<?>>> loadedCollections() {

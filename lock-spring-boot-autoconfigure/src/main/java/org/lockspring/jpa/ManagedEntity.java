@@ -1,5 +1,7 @@
 package org.lockspring.jpa;
 
+import java.util.List;
+
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.persister.entity.EntityPersister;
@@ -13,8 +15,10 @@ import org.springframework.dao.OptimisticLockingFailureException;
  * @param entity the entity
  * @param entry the session's record of the entity
  * @param reports the reports of the lock
+ * @param doubts receives the reasons why it may be stale without a version to tell
  */
-record ManagedEntity(EventSource session, Object entity, EntityEntry entry, EntityReports reports) {
+record ManagedEntity(EventSource session, Object entity, EntityEntry entry, EntityReports reports,
+		List<String> doubts) {
 
 	EntityPersister persister() {
 		return this.entry.getPersister();
@@ -31,6 +35,7 @@ record ManagedEntity(EventSource session, Object entity, EntityEntry entry, Enti
 	 */
 	void leaveAlone(RowReader reader, String reason) {
 		if (!persister().isVersioned()) {
+			this.doubts.add(reason);
 			this.reports.leftAlone(this.entry.getEntityName(), reason);
 		}
 		else if (!persister().getVersionType().isEqual(this.entry.getVersion(), reader.version(this.entry))) {

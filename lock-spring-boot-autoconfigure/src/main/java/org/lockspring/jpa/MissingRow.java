@@ -29,7 +29,7 @@ record MissingRow(ManagedEntity managed, List<PersistentCollection<?>> collectio
 		this.managed.evictFromCache();
 		Restriction restriction = Restriction.of(this.managed.session(), this.managed.persister());
 		Object[] hidden = reader.hiddenColumns(this.managed.entry());
-		if ((hidden == null) ? needsRow() : isStale(hidden, unverified)) {
+		if ((hidden == null) ? needsRow() : isStale(hidden, reader, unverified)) {
 			throw this.managed.refusal("its row has been deleted since");
 		}
 		if (hidden != null && restriction == Restriction.FILTER) {
@@ -42,10 +42,10 @@ record MissingRow(ManagedEntity managed, List<PersistentCollection<?>> collectio
 		};
 	}
 
-	private boolean isStale(Object[] row, Consumer<String> unverified) {
+	private boolean isStale(Object[] row, RowReader reader, Consumer<String> unverified) {
 		EntityState state = this.managed.state();
 		Type[] types = this.managed.persister().getPropertyTypes();
-		return state.stale(state.attributes().filter((i) -> types[i] instanceof BasicType<?>), row,
+		return state.stale(state.attributes().filter((i) -> types[i] instanceof BasicType<?>), row, reader,
 				unverified).length > 0;
 	}
 

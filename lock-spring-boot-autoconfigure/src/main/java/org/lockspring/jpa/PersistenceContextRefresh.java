@@ -1,5 +1,7 @@
 package org.lockspring.jpa;
 
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -9,6 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -18,13 +21,17 @@ import org.hibernate.resource.jdbc.spi.LogicalConnectionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
+import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.GapListener;
 import org.lockspring.internal.PendingAdvice;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.core.Ordered;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionExecution;
@@ -42,8 +49,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * one for each collection. What is unchanged there is not touched. What is stale is
  * refreshed, unless that could lose a change of the caller: then the lock is refused. An
  * entity that cannot be compared stays as it is. If its version has changed, the lock is
- * refused. If it has no version, a {@code CORRECTNESS} lock logs one warning per type.
- * Under the lock, the persistence context does not read from the second-level cache.
+ * refused. If it has no version, a {@code CORRECTNESS} lock logs one warning per type,
+ * and reports an update of the entity as a gap in the protection. Under the lock, the
+ * persistence context does not read from the second-level cache.
  * <p>
  * Outside a transaction, the persistence context returns its connection to the pool
  * before the caller waits for a lock, and when it has read the entities again. Otherwise,
@@ -56,7 +64,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * @since 0.1.0
  */
 public final class PersistenceContextRefresh implements LeaseParticipant, TransactionExecutionListener,
-		EarlyRefresh.Participant, Ordered, AopInfrastructureBean {
+		EarlyRefresh.Participant, Ordered, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(PersistenceContextRefresh.class);
 
@@ -65,11 +73,17 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	/** The entities that a caller had changed when it acquired a lock. */
 	private final Map<LockLease, List<Object>> changedBefore = Collections.synchronizedMap(new WeakHashMap<>());
 
+	/** A session keeps its listener alive, which refers to the session. */
+	private final Map<EventSource, Reference<UnverifiedEntities>> unverified = Collections
+		.synchronizedMap(new WeakHashMap<>());
+
 	private final CacheBypass cache = new CacheBypass();
 
 	private final EntityOrigins origins = new EntityOrigins();
 
 	private final boolean refresh;
+
+	private volatile GapListener gaps = GapListener.logging();
 
 	/** Create a participant for all persistence contexts of the application. */
 	public PersistenceContextRefresh() {
@@ -83,6 +97,11 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	 */
 	public PersistenceContextRefresh(boolean refresh) {
 		this.refresh = refresh;
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.gaps = GapListener.of(beanFactory);
 	}
 
 	@Override
@@ -165,7 +184,10 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 			PendingAdvice.postpone(session, () -> enter(session, lease));
 		}
 		else if (this.refresh && EarlyRefresh.of(lease).filter(EarlyRefresh::isCurrent).isEmpty()) {
-			entities(session, lease).refresh();
+			List<ManagedEntity> doubted = entities(session, lease).refresh();
+			if (lease.mode() == LockMode.CORRECTNESS) {
+				doubted.forEach((managed) -> watch(session).add(managed, lease));
+			}
 		}
 		returnConnection(session);
 	}
@@ -182,6 +204,7 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	@Override
 	public void leaving(LockLease lease) {
+		watched().forEach((entities) -> entities.leaving(lease));
 		if (CurrentLock.leases(lease.key()).stream().noneMatch((held) -> held.name().equals(lease.name()))) {
 			sessions().forEach((session) -> this.cache.end(session, lease));
 		}
@@ -196,6 +219,14 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
 		if (beginFailure == null) {
 			CurrentLock.leases().forEach((lease) -> sessions().forEach((session) -> this.cache.begin(session, lease)));
+		}
+	}
+
+	/** The flush of the commit would hide the report in an exception of the provider. */
+	@Override
+	public void beforeCommit(TransactionExecution transaction) {
+		if (!transaction.isReadOnly()) {
+			watched().filter(UnverifiedEntities::isInTransaction).forEach(UnverifiedEntities::flushStart);
 		}
 	}
 
@@ -224,6 +255,19 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	private ManagedEntities entities(EventSource session, LockLease lease) {
 		return new ManagedEntities(session,
 				new EntityReports(LockRequest.describe(lease.key()), lease.mode(), this.reported));
+	}
+
+	private UnverifiedEntities watch(EventSource session) {
+		return Objects.requireNonNull(this.unverified.computeIfAbsent(session, (absent) -> {
+			UnverifiedEntities entities = new UnverifiedEntities(session, this.gaps);
+			session.getEventListenerManager().addListener(entities);
+			return new WeakReference<>(entities);
+		}).get());
+	}
+
+	private Stream<UnverifiedEntities> watched() {
+		return this.unverified.isEmpty() ? Stream.empty()
+				: sessions().stream().map(this.unverified::get).filter(Objects::nonNull).map(Reference::get);
 	}
 
 	private static List<EventSource> sessions() {

@@ -165,6 +165,12 @@ final class RowReader implements AutoCloseable {
 			.uniqueResult();
 	}
 
+	/** Return the result of {@link CustomLoad#repeat}. */
+	@Nullable Object @Nullable [] loadAsCaller(EntityEntry entry) {
+		EntityPersister persister = entry.getPersister();
+		return CustomLoad.repeat(this.session, persister, copyOf(persister.getIdentifierType(), entry.getId()));
+	}
+
 	/** Read an attribute that bytecode enhancement loads lazily. */
 	@Nullable Object attribute(EntityEntry entry, String name) {
 		CriteriaQuery<Object> query = this.reader.getCriteriaBuilder().createQuery();

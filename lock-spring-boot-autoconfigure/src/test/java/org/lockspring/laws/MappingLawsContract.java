@@ -130,14 +130,12 @@ abstract class MappingLawsContract {
 	}
 
 	@Test
-	void versionDecidesAboutAnEntityThatIsLeftAlone(CapturedOutput output) {
+	void entityThatTheInterceptorDoesNotChangeIsRefreshed(CapturedOutput output) {
 		EntityApplication application = this.programs.application(Kind.INTERCEPTOR);
 		withEntity(application, Kind.BACK_REFERENCE, (invoice) -> {
 			application.methods().correctnessRequired(() -> assertThat(invoice.amount()).isOne());
-			application.jdbc().update("UPDATE invoice SET version = version + 1");
-			assertThatExceptionOfType(OptimisticLockingFailureException.class)
-				.isThrownBy(application.methods()::unrelated)
-				.withMessageContainingAll("Invoice", "its version has changed", Kind.Decoder.class.getName());
+			application.jdbc().update("UPDATE invoice SET version = 7");
+			application.methods().correctnessRequired(() -> assertThat(invoice.describe()).isEqualTo("1 in version 7"));
 		});
 		assertThat(output).doesNotContain("may be stale");
 	}
