@@ -63,6 +63,9 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	private volatile boolean closed;
 
+	/** When its minHold ends; {@code null} unless the shutdown has ended the lease. */
+	private volatile @Nullable Long forsaken;
+
 	private final AtomicInteger holders = new AtomicInteger(1);
 
 	private volatile boolean handedOut;
@@ -258,6 +261,11 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	}
 
 	// Losing
+
+	@Override
+	public void forsaken(long minHoldEnd) {
+		this.forsaken = minHoldEnd;
+	}
 
 	@Override
 	public CompletableFuture<LockLostException> loss() {
@@ -594,8 +602,12 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 				report(LeaseEvent.HANDED_OVER);
 			}
 			CompletableFuture<Void> explained = this.unexplained ? explainLoss() : DONE;
-			CompletableFuture<Ownership> answer = departure.answer();
-			boolean awaited = (mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone() || backlog
+			Long minHoldEnd = departure.late() ? this.forsaken : null;
+			// The entry of a forsaken lease is still there, unless it must stay anyway
+			boolean left = minHoldEnd != null && (this.uses.get() == 0 || minHoldEnd <= this.engine.scheduler().now());
+			CompletableFuture<Ownership> answer = left ? LockLines.call(this.entry::release).toCompletableFuture()
+					: departure.answer();
+			boolean awaited = (mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone() || backlog || left
 					|| (this.withdrawn && this.request.minHold().compareTo(Duration.ZERO) > 0);
 			CompletableFuture<Void> ended = whenAnswered(answer, (found, ex) -> released(found, ex, awaited));
 			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);

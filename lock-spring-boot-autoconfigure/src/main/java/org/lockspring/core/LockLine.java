@@ -280,6 +280,11 @@ class LockLine {
 		return this.hold;
 	}
 
+	/** Return when the minHold of the current hold has elapsed. */
+	long minHoldEnd() {
+		return this.minHoldEnd;
+	}
+
 	/** Return how often the current hold was renewed. */
 	int confirmed() {
 		return this.confirmed;
@@ -1022,7 +1027,7 @@ class LockLine {
 		record Leave(Holder caller, boolean used) implements Event {
 		}
 
-		/** The holder's lease ends while its work goes on, so its entry has to expire. */
+		/** The holder's lease ends while its work goes on, so its entry has to stay. */
 		record Forsake(Holder caller) implements Event {
 		}
 

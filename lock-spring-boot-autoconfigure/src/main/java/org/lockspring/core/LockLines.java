@@ -556,8 +556,12 @@ final class LockLines implements AutoCloseable {
 		return !holds.isEmpty();
 	}
 
-	/** Stop renewing a lock, and leave its entry in the store. */
+	/** Stop renewing a lock, and leave its entry in the store until the holder leaves. */
 	void forsake(Holding holder) {
+		this.lines.computeIfPresent(line(holder), (key, line) -> {
+			holder.forsaken(line.minHoldEnd());
+			return line;
+		});
 		on(line(holder), new Event.Forsake(holder));
 	}
 
@@ -657,6 +661,12 @@ final class LockLines implements AutoCloseable {
 		boolean isClosed();
 
 		void report(LeaseEvent event);
+
+		/**
+		 * Learn that the line is about to forget the entry.
+		 * @param minHoldEnd the time before which it must not be released
+		 */
+		void forsaken(long minHoldEnd);
 
 		/** Receive the result of a request for another ttl. */
 		void extended(@Nullable Ownership found, @Nullable Throwable failure);

@@ -17,8 +17,8 @@ import org.springframework.context.event.ContextClosedEvent;
  * it refuses new requests and waits for the critical sections that still run, and for the
  * callers that already wait for a lock. When the grace period has elapsed, every lease
  * that is still held counts as lost, so that no fenced transaction under it can commit.
- * Its code may still run, so its entry stays in the store until the ttl expires, or on
- * ZooKeeper until the session ends.
+ * Its code may still run, so its entry stays in the store until its holder closes it.
+ * Otherwise, it expires with its ttl, or on ZooKeeper with the session.
  * <p>
  * Stops later than web servers and task executors, which run the critical sections, and
  * earlier than connection factories. The grace period begins when the application context

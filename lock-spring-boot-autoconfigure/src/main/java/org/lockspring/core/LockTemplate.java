@@ -309,7 +309,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	/**
 	 * End the leases that are still held, and grant no other, also not to critical
-	 * sections that hold one. Their code still runs, so their entries are left to expire.
+	 * sections that hold one. Their code still runs, so their entries stay until it ends.
 	 * @return completes when the holders have been told
 	 */
 	CompletableFuture<Void> endLeases() {
@@ -325,7 +325,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	private void end(LockLines.Holding holder) {
 		LockLostException lost = new LockLostException(
 				("Lock %s was lost: the application stopped before the critical section ended. Its entry "
-						+ "stays until its ttl expires. Let the section end earlier, or extend spring.lifecycle.timeout-per-shutdown-phase")
+						+ "stays until the section ends or its ttl expires. Let the section end earlier, or extend spring.lifecycle.timeout-per-shutdown-phase")
 					.formatted(holder.request().description()));
 		this.engine.lines().forsake(holder);
 		holder.lose(lost);

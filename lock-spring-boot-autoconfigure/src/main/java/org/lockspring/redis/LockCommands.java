@@ -30,8 +30,15 @@ class LockCommands {
 	/** The scripts that the server has run before, so that their digests suffice. */
 	private final Set<RedisScript<?>> cached = ConcurrentHashMap.newKeySet();
 
+	private final StoppedFactory stopped;
+
 	LockCommands(RedisConnectionFactory connectionFactory) {
 		this.connectionFactory = connectionFactory;
+		this.stopped = new StoppedFactory(connectionFactory);
+	}
+
+	final StoppedFactory stopped() {
+		return this.stopped;
 	}
 
 	static LockCommands create(RedisConnectionFactory connectionFactory) {

@@ -54,10 +54,12 @@ record RedisEntry(LockCommands commands, ReleaseChannels channels, LockAttempt a
 	 */
 	CompletableFuture<Long> delete() {
 		String channel = this.channels.toPublish(name());
-		return this.commands.run(LockScript.RELEASE, 1, name(), this.attempt.owner(), channel).thenApply((answer) -> {
-			this.channels.published(answer, channel);
-			return answer;
-		});
+		return this.commands.stopped()
+			.send(() -> this.commands.run(LockScript.RELEASE, 1, name(), this.attempt.owner(), channel))
+			.thenApply((answer) -> {
+				this.channels.published(answer, channel);
+				return answer;
+			});
 	}
 
 	CompletableFuture<Ownership> ownership(CompletableFuture<Long> answer, String failure) {

@@ -22,6 +22,9 @@ import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationContextAware;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.Lifecycle;
 import org.springframework.context.Phased;
 import org.springframework.data.redis.connection.ClusterSlotHashUtil;
@@ -44,7 +47,8 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  *
  * @since 0.1.0
  */
-public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, AutoCloseable, AopInfrastructureBean {
+public final class RedisLockBackend
+		implements LockBackend, Lifecycle, Phased, ApplicationContextAware, AutoCloseable, AopInfrastructureBean {
 
 	private static final Duration LINGER = Duration.ofSeconds(10);
 
@@ -278,6 +282,13 @@ public final class RedisLockBackend implements LockBackend, Lifecycle, Phased, A
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
 		return this.assumptions.check(mode);
+	}
+
+	@Override
+	public void setApplicationContext(ApplicationContext context) {
+		if (context instanceof ConfigurableApplicationContext closeable) {
+			this.commands.stopped().setContext(closeable);
+		}
 	}
 
 	/**

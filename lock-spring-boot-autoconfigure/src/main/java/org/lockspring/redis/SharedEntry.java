@@ -33,12 +33,12 @@ record SharedEntry(LockCommands commands, ReleaseChannels channels, LockAttempt 
 	@Override
 	public CompletionStage<Ownership> release() {
 		String channel = this.channels.toPublish(this.attempt.name());
+		RedisScript<Long> script = this.attempt.shared() ? ReaderScript.RELEASE : ReaderScript.CANCEL;
 		return ordinary()
-			.ownership(run(this.attempt.shared() ? ReaderScript.RELEASE : ReaderScript.CANCEL, Duration.ZERO, channel)
-				.thenApply((answer) -> {
-					this.channels.published(answer, channel);
-					return answer;
-				}), "could not be released");
+			.ownership(this.commands.stopped().send(() -> run(script, Duration.ZERO, channel)).thenApply((answer) -> {
+				this.channels.published(answer, channel);
+				return answer;
+			}), "could not be released");
 	}
 
 	/** The scripts of both kinds of entry have the same results. */

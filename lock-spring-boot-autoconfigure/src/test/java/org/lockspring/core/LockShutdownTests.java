@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.LockLease;
@@ -104,7 +105,7 @@ class LockShutdownTests {
 
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
-	void leaseThatOutlivesTheGracePeriodIsLostAndItsEntryLeftToItsTtl(LockMode mode) {
+	void leaseThatOutlivesTheGracePeriodIsLostAndItsEntryStaysUntilItEnds(LockMode mode) {
 		LockRequest request = LockRequest.of("k").withMode(mode);
 		LockShutdown shutdown = new LockShutdown(this.template, Duration.ofMillis(50));
 		shutdown.start();
@@ -128,9 +129,53 @@ class LockShutdownTests {
 			assertThatNoException().isThrownBy(criticalSection);
 		}
 		assertThat(validAfterwards).hasValue(false);
-		assertThat(this.backend.released).isEmpty();
+		assertThat(isFree(mode)).isTrue();
 		shutdown.start();
 		this.template.acquire("other").close();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void leaseThatIsClosedAfterTheGracePeriodIsReleasedUnlessItHasAMinHold(boolean kept) {
+		LockLease lease = this.template.acquireDetached(LockRequest.of("k"));
+		lease.extend(LongTtl.VALUE, kept ? LongTtl.VALUE : Duration.ZERO);
+		outlastGracePeriod();
+		assertThat(isFree(LockMode.EFFICIENCY)).isFalse();
+		lease.close();
+		assertThat(isFree(LockMode.EFFICIENCY)).isEqualTo(!kept);
+	}
+
+	@Test
+	void lastReaderThatIsClosedAfterTheGracePeriodReleasesTheLock() {
+		LockTemplate readers = new LockTemplate(this.backend.store, LongTtl.settings("app"));
+		LockLease first = readers.acquireDetached(LockRequest.of("k").withShared(true));
+		LockLease second = readers.acquireDetached(LockRequest.of("k").withShared(true));
+		readers.endLeases().join();
+		first.close();
+		assertThat(isFree(LockMode.EFFICIENCY)).isFalse();
+		second.close();
+		assertThat(isFree(LockMode.EFFICIENCY)).isTrue();
+		readers.close();
+	}
+
+	/** The connections close next. */
+	@Test
+	void releaseAfterTheGracePeriodWaitsForTheStore() {
+		LockLease lease = this.template.acquireDetached(LockRequest.of("k"));
+		outlastGracePeriod();
+		CompletableFuture<Void> answer = new CompletableFuture<>();
+		this.backend.releaseAnswers = answer;
+		CompletableFuture<Void> closed = CompletableFuture.runAsync(lease::close);
+		await().until(() -> this.backend.released.size() == 1);
+		assertThatExceptionOfType(TimeoutException.class).isThrownBy(() -> closed.get(100, TimeUnit.MILLISECONDS));
+		answer.complete(null);
+		closed.join();
+	}
+
+	private void outlastGracePeriod() {
+		CompletableFuture<Void> stopped = new CompletableFuture<>();
+		new LockShutdown(this.template, Duration.ofMillis(50)).stop(() -> stopped.complete(null));
+		stopped.join();
 	}
 
 	@Test
