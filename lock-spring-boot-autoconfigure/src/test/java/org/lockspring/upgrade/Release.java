@@ -66,16 +66,26 @@ enum Release {
 	 * @param library {@link #jar()} or {@link #CURRENT}
 	 */
 	TestJvm start(Path library, Class<?> program, List<String> arguments) {
-		Path classes = compiled.computeIfAbsent(this, ThrowingFunction.of(Release::compile));
+		Path classes = compiled.computeIfAbsent(this,
+				ThrowingFunction.of((release) -> compile(this.programs.stream().map(Release::source).toList())));
+		return start(classes, library, program, arguments);
+	}
+
+	/** Start a JVM with {@linkplain #compile compiled} programs. */
+	static TestJvm start(Path classes, Path library, Class<?> program, List<String> arguments) {
 		return TestJvm.start(classes + File.pathSeparator + classPath(library), program, arguments);
 	}
 
-	private Path compile() throws IOException {
+	static Path source(Class<?> program) {
+		return Path.of("src/test/java", program.getName().replace('.', '/') + ".java");
+	}
+
+	/** Compile against this release, and return the folder of the classes. */
+	Path compile(List<Path> sources) throws IOException {
 		Path classes = Files.createTempDirectory(CURRENT.getParent(), "programs-" + this.commit);
 		List<String> arguments = new ArrayList<>(
 				List.of("-proc:none", "-parameters", "-cp", classPath(jar()), "-d", classes.toString()));
-		this.programs
-			.forEach((program) -> arguments.add("src/test/java/" + program.getName().replace('.', '/') + ".java"));
+		sources.forEach((source) -> arguments.add(source.toString()));
 		ByteArrayOutputStream errors = new ByteArrayOutputStream();
 		int status = ToolProvider.getSystemJavaCompiler().run(null, null, errors, arguments.toArray(String[]::new));
 		assertThat(status).as("%s", errors).isZero();

@@ -1,0 +1,127 @@
+package org.lockspring.upgrade;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.TestJvm;
+import org.lockspring.testing.UsesServer;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.json.JsonMapper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/**
+ * Runs the same programs on two releases and on the current library. Each difference that
+ * an application can see needs a {@link Correction}.
+ */
+@Tag("slow")
+@Tag("releases")
+@UsesServer({ "redis", "h2" })
+class ReleasedBehaviorTests {
+
+	/** Programs that ran on the third release, and whose result the fourth changed. */
+	private static final List<String> BROKEN_BY_FOURTH = List.of(
+			"ONCE TRANSACTIONAL POST_AUTHORIZE: RESULT_DENIED DONE",
+			"TRANSACTION TRANSACTIONAL POST_AUTHORIZE: RESULT_DENIED DONE", "AT_MOST_ONCE SPRING_RETRY: FAILED_ONCE",
+			"ONCE SKIP REPEATING@: DONE DONE", "MONO EFFICIENCY PRE_AUTHORIZE BEFORE@: DONE",
+			"ONCE POST_AUTHORIZE AROUND@: RESULT_DENIED DONE", "TRANSACTION TRANSACTIONAL CACHE_PUT: OVERTAKEN",
+			"ONCE SKIP AFTER_RETURNING@: DONE DONE DONE", "ONCE SWALLOWING@: DONE DONE",
+			"JPA_IDLE_INTERCEPTOR TRANSACTIONAL: STALE", "JDBC CLOSED_ON_DESTROY: DONE",
+			"REDIS EFFICIENCY CLOSED_ON_DESTROY: DONE");
+
+	private static final List<Release> RELEASES = List.of(Release.THIRD, Release.FOURTH);
+
+	private static final long SEED = Long.getLong("upgrade.seed", 1);
+
+	private static final List<SmallProgram> programs = new ArrayList<>();
+
+	/** What each program has seen in each step, by the library. */
+	private static final Map<Path, List<List<Map<String, String>>>> seen = new HashMap<>();
+
+	@BeforeAll
+	static void runPrograms(@TempDir Path folder) throws IOException {
+		BROKEN_BY_FOURTH.stream().map(SmallProgram::parse).forEach(programs::add);
+		programs.addAll(SmallPrograms.generate(SEED, Integer.getInteger("upgrade.programs", 100)));
+		Path list = Files.write(folder.resolve("programs"), programs.stream().map(SmallProgram::toString).toList());
+		Path classes = Release.THIRD.compile(sources(folder));
+		Map<Path, TestJvm> jvms = new HashMap<>();
+		try (RedisServer redis = RedisServer.start()) {
+			for (Path library : List.of(Release.THIRD.jar(), Release.FOURTH.jar(), Release.CURRENT)) {
+				jvms.put(library, Release.start(classes, library, SmallRun.class,
+						List.of(list.toString(), results(folder, library).toString(), String.valueOf(redis.port()))));
+			}
+			jvms.forEach((library, jvm) -> {
+				jvm.await(Duration.ofSeconds(600L + 3L * programs.size()), () -> jvm.output().contains("ALL RAN"));
+				seen.put(library, JsonMapper.shared().readValue(results(folder, library), new TypeReference<>() {
+				}));
+			});
+		}
+		finally {
+			jvms.values().forEach(TestJvm::close);
+		}
+	}
+
+	private static Path results(Path folder, Path library) {
+		return folder.resolve(library.getFileName() + ".json");
+	}
+
+	private static List<Path> sources(Path folder) throws IOException {
+		List<Path> sources = new ArrayList<>(
+				Stream.of(SmallRun.class, SmallApplication.class, Deposits.class).map(Release::source).toList());
+		for (int i = 0; i < programs.size(); i++) {
+			sources.add(Files.writeString(folder.resolve("Job" + i + ".java"), programs.get(i).source("Job" + i)));
+		}
+		return sources;
+	}
+
+	@Test
+	void everyDifferenceIsACorrection() {
+		List<Difference> differences = IntStream.range(0, programs.size())
+			.boxed()
+			.flatMap((i) -> RELEASES.stream().flatMap((release) -> compare(i, release, Release.CURRENT)))
+			.toList();
+		List<Difference> unexplained = differences.stream().filter((each) -> !Correction.explain(each)).toList();
+		long calls = seen.get(Release.CURRENT)
+			.stream()
+			.flatMap(List::stream)
+			.filter((step) -> step.containsKey("result"))
+			.count();
+		System.out.printf("Upgrade: seed %d, %d programs, %d calls, %d differences, %d unexplained%n", SEED,
+				programs.size(), calls, differences.size(), unexplained.size());
+		unexplained.forEach(System.out::println);
+		assertThat(calls).as("most programs start").isGreaterThan(3L * (programs.size() - BROKEN_BY_FOURTH.size()));
+		assertThat(unexplained.stream().limit(10)).as("seed %d", SEED).isEmpty();
+	}
+
+	/** The corrections must not excuse a real break. */
+	@ParameterizedTest
+	@FieldSource("BROKEN_BY_FOURTH")
+	void breakOfTheFourthReleaseIsFound(String program) {
+		assertThat(compare(BROKEN_BY_FOURTH.indexOf(program), Release.THIRD, Release.FOURTH.jar()))
+			.anyMatch((difference) -> !Correction.explain(difference));
+	}
+
+	private static Stream<Difference> compare(int program, Release release, Path later) {
+		Map<Release, List<Map<String, String>>> released = RELEASES.stream()
+			.collect(Collectors.toMap(Function.identity(), (each) -> seen.get(each.jar()).get(program)));
+		return Difference.between(programs.get(program), release, released, seen.get(later).get(program)).stream();
+	}
+
+}
