@@ -27,7 +27,9 @@ enum AdviceRole {
 
 	CACHING,
 
-	VALIDATION,
+	ARGUMENT_VALIDATION,
+
+	RESULT_VALIDATION,
 
 	RETRY,
 
@@ -59,7 +61,8 @@ enum AdviceRole {
 			return CACHING;
 		}
 		if (name.equals("org.springframework.validation.beanvalidation.MethodValidationInterceptor")) {
-			return VALIDATION;
+			return (method.isAnnotatedWith("jakarta.validation.Constraint")
+					|| method.isAnnotatedWith("jakarta.validation.Valid")) ? RESULT_VALIDATION : ARGUMENT_VALIDATION;
 		}
 		if (advice instanceof AfterAdvice && !(advice instanceof BeforeAdvice)) {
 			boolean onFailure = advice instanceof ThrowsAdvice
@@ -89,7 +92,7 @@ enum AdviceRole {
 
 	/** Return whether it rejects or stores the result, which the commit must wait for. */
 	boolean precedesCommit() {
-		return this == POST_AUTHORIZATION || this == CACHING || this == VALIDATION;
+		return this == POST_AUTHORIZATION || this == CACHING || this == RESULT_VALIDATION;
 	}
 
 }

@@ -9,6 +9,8 @@ import java.util.function.IntSupplier;
 import javax.sql.DataSource;
 
 import com.baomidou.dynamic.datasource.toolkit.DynamicDataSourceContextHolder;
+import jakarta.validation.ConstraintViolationException;
+import jakarta.validation.constraints.AssertTrue;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.AfterReturning;
 import org.aspectj.lang.annotation.AfterThrowing;
@@ -50,6 +52,8 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.Assert;
+import org.springframework.validation.annotation.Validated;
+import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -86,6 +90,21 @@ class AdviceOutcomeTests {
 			assertThat(balance(north)).isEqualTo(100);
 			payouts.pay(true, true);
 			assertThat(balance(north)).isEqualTo(101);
+		});
+	}
+
+	@Test
+	void invalidResultIsRolledBackAndAnInvalidArgumentSparesTheCallersTransaction() {
+		Wallets.application("memory", Checked.class, MethodValidationPostProcessor.class).run((context) -> {
+			Checked checked = context.getBean(Checked.class);
+			Wallets wallets = context.getBean(Wallets.class);
+			assertThatExceptionOfType(ConstraintViolationException.class)
+				.isThrownBy(() -> checked.result(() -> wallets.add(1)));
+			wallets.inTransaction(() -> {
+				assertThatExceptionOfType(ConstraintViolationException.class).isThrownBy(() -> checked.argument(false));
+				wallets.add(10);
+			});
+			assertThat(wallets.balance()).isEqualTo(110);
 		});
 	}
 
@@ -217,6 +236,22 @@ class AdviceOutcomeTests {
 		public boolean pay(boolean known, boolean entitled) {
 			this.wallets.add(1);
 			return entitled;
+		}
+
+	}
+
+	@Validated
+	static class Checked {
+
+		@AssertTrue
+		@DistributedLock(key = "result", mode = LockMode.CORRECTNESS, once = ONCE)
+		public boolean result(Runnable work) {
+			work.run();
+			return false;
+		}
+
+		@DistributedLock(key = "argument", mode = LockMode.CORRECTNESS, once = ONCE)
+		public void argument(@AssertTrue boolean valid) {
 		}
 
 	}

@@ -26,12 +26,17 @@ enum Correction {
 
 	/** A denied result ended the lock of work that went on. */
 	ASYNCHRONOUS_RESULT_IS_AUTHORIZED_OUTSIDE_THE_LOCK(Against.THIRD, ".*",
-			(it) -> it.program().isAsynchronous() && it.has(Option.POST_AUTHORIZE) && it.isAsOnFourth("result")
-					&& (it.is(Outcome.RESULT_DENIED) || it.isOnly(".*authorization"))),
+			(it) -> it.program().isAsynchronous() && it.has(Option.POST_AUTHORIZE)
+					&& (it.isOnly(".*authorization") || (it.is(Outcome.RESULT_DENIED) && it.isAsOnFourth("result")))),
 
-	/** It kept the lock for its minHold, or used up a run. */
+	/** It kept the lock for its minHold, or used up a run. So did a cache hit. */
 	DENIED_CALL_LEAVES_NO_TRACE(Against.THIRD, ".*",
-			(it) -> it.hasRejectedBefore() && it.wasRefused() && (it.has(Option.MIN_HOLD) || it.program().isOnce())),
+			(it) -> (it.hasRejectedBefore() || (it.has(Option.CACHEABLE) && it.step() > 2 && it.isAsOnFourth("result")))
+					&& it.wasRefused() && (it.has(Option.MIN_HOLD) || it.program().isOnce())),
+
+	/** As for authorization. */
+	VALIDATION_PRECEDES_THE_TRANSACTION(Against.THIRD, "result|success .*|failure .*|entered .*",
+			(it) -> it.is(Outcome.INVALID) && it.program().hasLateLock() && it.isAsOnFourth("result")),
 
 	/** The work committed in the default database. */
 	TENANT_OF_AN_ASPECT_COUNTS(Against.THIRD, ".*",
@@ -40,7 +45,7 @@ enum Correction {
 
 	/** To choose a tenant, they also start for a call that is then refused. */
 	ASPECTS_PRECEDE_THE_REFUSAL(Against.THIRD, "entered .*|.*authorization",
-			(it) -> it.program().hasOuterAdvice() && it.isAsOnFourth("method")
+			(it) -> (it.program().hasOuterAdvice() || it.has(Option.PRE_AUTHORIZE)) && it.isAsOnFourth("method")
 					&& (it.isNow("method", "0") || it.repeatsSingleRun())),
 
 	/** For the same reason, they see a busy transaction lock, and a retry decides. */
@@ -53,7 +58,8 @@ enum Correction {
 	ASPECTS_SEE_THE_END_OF_THE_TRANSACTION(Against.THIRD, ".*",
 			(it) -> it.program().hasTransactionOfLibrary() && it.program().hasOuterAdvice()
 					&& it.is(Outcome.FAILED, Outcome.FAILED_ONCE, Outcome.COMMIT_FAILED, Outcome.INVALID)
-					&& it.isAsOnFourth("method") && (it.storesNothing() || it.isAsOnFourth("result"))),
+					&& (it.was("result", "UnexpectedRollbackException")
+							|| (it.isAsOnFourth("method") && (it.storesNothing() || it.isAsOnFourth("result"))))),
 
 	/** A conflict, which is reported: one is under the lock only if the other one is. */
 	CACHE_AROUND_AN_ASPECT_FOLLOWS_THE_COMMIT(Against.THIRD, "cache",
@@ -66,9 +72,10 @@ enum Correction {
 					&& it.isNow("cache", "\\[]")),
 
 	/** A retry inside of a failed transaction ended in an assertion of the library. */
-	FAILED_TRANSACTION_IS_NAMED(Against.THIRD, "result",
-			(it) -> it.was("result", "IllegalArgumentException")
-					&& it.isNow("result", "IllegalTransactionStateException")),
+	FAILED_TRANSACTION_IS_NAMED(Against.BOTH, "result|.*authorization|failure alert|entered .*",
+			(it) -> it.program().entry() == Entry.IN_TRANSACTION && it.storesNothing()
+					&& (it.was("result", "IllegalArgumentException")
+							|| it.isNow("result", "IllegalTransactionStateException"))),
 
 	/** A refresh put the encoded value into the entity. */
 	COLUMN_IS_ENCODED_ONCE(Against.THIRD, "row south",
@@ -116,8 +123,8 @@ enum Correction {
 	/** With an aspect behind it, post-authorization is also asked before the commit. */
 	RESULT_IS_AUTHORIZED_TWICE(Against.BOTH, "post-authorization", Correction::authorizesEarly),
 
-	/** That aspect then sees the denial instead of a success. */
-	ASPECTS_SEE_THE_DENIED_RESULT(Against.THIRD, "success .*|failure .*|entered .*|method|result",
+	/** Aspects see the denial instead of a success, and swallowing it commits nothing. */
+	ASPECTS_SEE_THE_DENIED_RESULT(Against.THIRD, "success .*|failure .*|entered .*|method|result|row .*",
 			(it) -> authorizesEarly(it) && it.is(Outcome.RESULT_DENIED) && it.storesNothing()),
 
 	/** With SKIP and post-authorization, a caller without permission was skipped. */
