@@ -11,14 +11,16 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * With {@code -Dtest.sample=<seed>}, runs one in {@value #PARTS} classes of slow tests.
  * That many consecutive seeds run them all. Of a class with the tag {@code matrix}, which
- * is too long as a whole, it selects single cases.
+ * is too long as a whole, it selects single cases. The comparisons with the releases and
+ * the contract of each store always run.
  */
 public final class SlowTestSample implements ExecutionCondition {
 
 	static final int PARTS = 4;
 
-	/** The checks of the released API, and the tests that CI verifies to have run. */
-	private static final Pattern ALWAYS = Pattern.compile(".*[.](Released\\w+|\\w+Container)Tests");
+	/** The contracts of the stores, and the tests that CI verifies to have run. */
+	private static final Pattern ALWAYS = Pattern
+		.compile("LockBackendContract(Tests)?|TransactionLocksContract|\\w+ContainerTests");
 
 	@Override
 	public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
@@ -33,13 +35,20 @@ public final class SlowTestSample implements ExecutionCondition {
 
 	/** Return the name of what is selected as a whole; empty for what always runs. */
 	private static String unit(ExtensionContext context) {
+		if (context.getTags().contains("releases")
+				|| context.getTestClass().filter(SlowTestSample::isRequired).isPresent()) {
+			return "";
+		}
 		if (context.getTags().contains("matrix")) {
 			boolean single = context.getUniqueId().contains("invocation:")
 					|| context.getTestMethod().filter((method) -> method.isAnnotationPresent(Test.class)).isPresent();
 			return single ? context.getUniqueId() : "";
 		}
-		String name = context.getTestClass().map(Class::getName).orElse("");
-		return (context.getTags().contains("slow") && !ALWAYS.matcher(name).matches()) ? name : "";
+		return context.getTags().contains("slow") ? context.getTestClass().map(Class::getName).orElse("") : "";
+	}
+
+	private static boolean isRequired(Class<?> type) {
+		return type != null && (ALWAYS.matcher(type.getSimpleName()).matches() || isRequired(type.getSuperclass()));
 	}
 
 }

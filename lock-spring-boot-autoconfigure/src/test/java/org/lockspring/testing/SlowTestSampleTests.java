@@ -35,10 +35,23 @@ class SlowTestSampleTests {
 		assertThat(ran).containsExactlyInAnyOrder("slow", "case 1", "case 2", "case 3", "single", "fast");
 	}
 
+	@Test
+	void contractsAndComparisonsWithReleasesRunWithEverySeed() {
+		for (int seed = 0; seed < SlowTestSample.PARTS; seed++) {
+			ran.clear();
+			run(String.valueOf(seed), Store.class, Upgrade.class);
+			assertThat(ran).containsExactlyInAnyOrder("contract", "case 1", "case 2", "case 3", "single");
+		}
+	}
+
 	private static void run(String seed) {
+		run(seed, Mixed.class, Matrix.class);
+	}
+
+	private static void run(String seed, Class<?> one, Class<?> other) {
 		LauncherFactory.create(LauncherConfig.builder().enableTestExecutionListenerAutoRegistration(false).build())
 			.execute(LauncherDiscoveryRequestBuilder.request()
-				.selectors(DiscoverySelectors.selectClass(Mixed.class), DiscoverySelectors.selectClass(Matrix.class))
+				.selectors(DiscoverySelectors.selectClass(one), DiscoverySelectors.selectClass(other))
 				.configurationParameter("test.sample", seed)
 				.build());
 	}
@@ -55,6 +68,25 @@ class SlowTestSampleTests {
 		void slow() {
 			ran.add("slow");
 		}
+
+	}
+
+	abstract static class LockBackendContract {
+
+		@Test
+		void contract() {
+			ran.add("contract");
+		}
+
+	}
+
+	@Tag("slow")
+	static class Store extends LockBackendContract {
+
+	}
+
+	@Tag("releases")
+	static class Upgrade extends Matrix {
 
 	}
 

@@ -31,7 +31,6 @@ import static org.awaitility.Awaitility.await;
  * tables and rows of the release.
  */
 @Tag("slow")
-@Tag("matrix")
 @Tag("releases")
 @UsesServer("postgresql")
 class RollingUpgradeTests {
