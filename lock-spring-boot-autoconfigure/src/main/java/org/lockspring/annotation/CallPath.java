@@ -45,7 +45,7 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 			.toList();
 		Position first = (Position) advisors.get(0);
 		List<Step> all = Step.of(advisors, method);
-		List<Step> leading = all.stream().takeWhile((step) -> precedesLock(step.role(), method)).toList();
+		List<Step> leading = all.stream().takeWhile((step) -> precedesLock(step.role(), method, begins)).toList();
 		Position lock = leading.isEmpty() ? first : leading.get(leading.size() - 1).behind();
 		List<Step> locked = all.subList(leading.size(), all.size());
 		List<Step> early = locked.stream().takeWhile((step) -> step.role() != AdviceRole.TRANSACTION).toList();
@@ -63,17 +63,19 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 	}
 
 	/**
-	 * The record of a delivery must see a busy lock, and a denied result must not end the
-	 * lock of work that goes on. But both would take a skipped call for a run.
+	 * The record of a delivery must see a busy lock. A denied result that is not rolled
+	 * back must not end the lock of a submission, or of work that goes on. But both would
+	 * take a skipped call for a run.
 	 */
-	private static boolean precedesLock(AdviceRole role, LockedMethod method) {
+	private static boolean precedesLock(AdviceRole role, LockedMethod method, boolean begins) {
 		boolean maySkip = method.locks()
 			.stream()
 			.anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP || lock.leader() != null);
 		return switch (role) {
 			case AUTHORIZATION -> true;
 			case DELIVERY -> !maySkip;
-			case POST_AUTHORIZATION -> !maySkip && method.completion() != LockedMethod.Completion.RETURN;
+			case POST_AUTHORIZATION -> !maySkip && !begins
+					&& (method.submission() != null || method.completion() != LockedMethod.Completion.RETURN);
 			default -> false;
 		};
 	}

@@ -127,7 +127,7 @@ public interface RunStore {
 	/**
 	 * Update the end of a run that was {@linkplain #add added}. This may return before
 	 * the database has answered. If it does not answer, the run keeps the outcome that it
-	 * was added with.
+	 * was added with. A failed run ends again if advice repeats its call.
 	 * @param run the run with its end
 	 */
 	void end(LockRun run);

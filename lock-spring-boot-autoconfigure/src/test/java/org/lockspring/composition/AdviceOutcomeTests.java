@@ -25,6 +25,7 @@ import org.lockspring.LockRun;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
+import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.once.LockRuns;
 import org.lockspring.testing.PausingCache;
 import org.lockspring.testing.UsesServer;
@@ -41,6 +42,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.retry.annotation.Backoff;
 import org.springframework.retry.annotation.EnableRetry;
 import org.springframework.retry.annotation.Retryable;
@@ -54,6 +56,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.util.Assert;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.validation.beanvalidation.MethodValidationPostProcessor;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -90,6 +94,21 @@ class AdviceOutcomeTests {
 			assertThat(balance(north)).isEqualTo(100);
 			payouts.pay(true, true);
 			assertThat(balance(north)).isEqualTo(101);
+		});
+	}
+
+	@Test
+	void deniedResultThatHasCommittedKeepsItsSubmission() {
+		Wallets.application("memory", Orders.class, Security.class).run((context) -> {
+			RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(new MockHttpServletRequest()));
+			try {
+				Orders orders = context.getBean(Orders.class);
+				assertThatExceptionOfType(AccessDeniedException.class).isThrownBy(() -> orders.place("book"));
+				assertThatExceptionOfType(LockNotAcquiredException.class).isThrownBy(() -> orders.place("book"));
+			}
+			finally {
+				RequestContextHolder.resetRequestAttributes();
+			}
 		});
 	}
 
@@ -236,6 +255,16 @@ class AdviceOutcomeTests {
 		public boolean pay(boolean known, boolean entitled) {
 			this.wallets.add(1);
 			return entitled;
+		}
+
+	}
+
+	static class Orders {
+
+		@PostAuthorize("false")
+		@Transactional
+		@RejectDuplicates(within = "5m")
+		public void place(String item) {
 		}
 
 	}
