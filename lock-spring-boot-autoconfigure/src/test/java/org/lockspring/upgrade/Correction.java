@@ -61,10 +61,13 @@ enum Correction {
 					&& (it.was("result", "UnexpectedRollbackException")
 							|| (it.isAsOnFourth("method") && (it.storesNothing() || it.isAsOnFourth("result"))))),
 
-	/** A conflict, which is reported: one is under the lock only if the other one is. */
-	CACHE_AROUND_AN_ASPECT_FOLLOWS_THE_COMMIT(Against.THIRD, "cache",
-			(it) -> it.is(Outcome.OVERTAKEN) && !it.has(Option.TRANSACTIONAL) && it.program().hasOuterAdvice()
-					&& it.isAsOnFourth("cache")),
+	/**
+	 * A conflict, which is reported: the aspect would have to be in the transaction too.
+	 */
+	CACHE_AROUND_AN_ASPECT_STAYS_OUTSIDE(Against.THIRD, "cache|result|post-authorization|success .*|entered .*",
+			(it) -> !it.has(Option.TRANSACTIONAL) && it.program().hasOuterAdvice() && it.isAsOnFourth("cache")
+					&& (it.is(Outcome.OVERTAKEN)
+							|| (it.has(Option.CACHEABLE) && it.wasRefused() && it.isNow("method", "0")))),
 
 	/** The cache kept a value that was never stored. */
 	ROLLBACK_LEAVES_NO_CACHE_ENTRY(Against.THIRD, "cache",
