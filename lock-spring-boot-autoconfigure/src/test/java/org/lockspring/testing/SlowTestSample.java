@@ -12,7 +12,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * With {@code -Dtest.sample=<seed>}, runs one in {@value #PARTS} classes of slow tests.
  * That many consecutive seeds run them all. Of a class with the tag {@code matrix}, which
  * is too long as a whole, it selects single cases. The comparisons with the releases and
- * the contract of each store always run.
+ * the contract of each store always run, except that {@code -Dtest.sample.short=true}
+ * also samples a matrix of releases.
  */
 public final class SlowTestSample implements ExecutionCondition {
 
@@ -35,7 +36,9 @@ public final class SlowTestSample implements ExecutionCondition {
 
 	/** Return the name of what is selected as a whole; empty for what always runs. */
 	private static String unit(ExtensionContext context) {
-		if (context.getTags().contains("releases")
+		boolean shortened = context.getTags().contains("matrix")
+				&& context.getConfigurationParameter("test.sample.short", Boolean::parseBoolean).orElse(false);
+		if ((context.getTags().contains("releases") && !shortened)
 				|| context.getTestClass().filter(SlowTestSample::isRequired).isPresent()) {
 			return "";
 		}

@@ -39,20 +39,31 @@ class SlowTestSampleTests {
 	void contractsAndComparisonsWithReleasesRunWithEverySeed() {
 		for (int seed = 0; seed < SlowTestSample.PARTS; seed++) {
 			ran.clear();
-			run(String.valueOf(seed), Store.class, Upgrade.class);
+			run(String.valueOf(seed), false, Store.class, Upgrade.class);
 			assertThat(ran).containsExactlyInAnyOrder("contract", "case 1", "case 2", "case 3", "single");
 		}
 	}
 
-	private static void run(String seed) {
-		run(seed, Mixed.class, Matrix.class);
+	@Test
+	void shortSamplesShareTheMatrixOfReleases() {
+		ran.clear();
+		for (int seed = 0; seed < SlowTestSample.PARTS; seed++) {
+			run(String.valueOf(seed), true, Store.class, Upgrade.class);
+		}
+		assertThat(ran).containsExactlyInAnyOrder("contract", "contract", "contract", "contract", "case 1", "case 2",
+				"case 3", "single");
 	}
 
-	private static void run(String seed, Class<?> one, Class<?> other) {
+	private static void run(String seed) {
+		run(seed, false, Mixed.class, Matrix.class);
+	}
+
+	private static void run(String seed, boolean shortened, Class<?> one, Class<?> other) {
 		LauncherFactory.create(LauncherConfig.builder().enableTestExecutionListenerAutoRegistration(false).build())
 			.execute(LauncherDiscoveryRequestBuilder.request()
 				.selectors(DiscoverySelectors.selectClass(one), DiscoverySelectors.selectClass(other))
 				.configurationParameter("test.sample", seed)
+				.configurationParameter("test.sample.short", String.valueOf(shortened))
 				.build());
 	}
 

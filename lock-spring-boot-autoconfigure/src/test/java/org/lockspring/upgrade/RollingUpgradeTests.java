@@ -31,6 +31,7 @@ import static org.awaitility.Awaitility.await;
  * tables and rows of the release.
  */
 @Tag("slow")
+@Tag("matrix")
 @Tag("releases")
 @UsesServer("postgresql")
 class RollingUpgradeTests {
