@@ -1,5 +1,8 @@
 package org.lockspring;
 
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import com.tngtech.archunit.ArchConfiguration;
@@ -35,8 +39,13 @@ import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;
@@ -61,6 +70,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * The layers, and what else of the structure a machine can hold. A rule about something
@@ -76,6 +86,8 @@ class ArchitectureTests {
 	private static final String STATE = "internal.transaction";
 
 	private static final String DATA_SOURCES = "internal.jdbc";
+
+	private static final String REPORT = "internal.report";
 
 	private static final String REDISSON = "internal.redisson";
 
@@ -136,6 +148,22 @@ class ArchitectureTests {
 	 * the application.
 	 */
 	private static final String HEALTH_INDICATOR = "lockHealthIndicator";
+
+	/**
+	 * The methods that log an event: something that has happened to a call, a lease or a
+	 * server, and that no declaration could make right.
+	 */
+	private static final Set<String> EVENTS = Set.of("CacheRepair#apply", "Campaign#awaitDecision",
+			"FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon", "HeldLease#endKeeping",
+			"HeldLease#publish", "HeldLease#released", "LeaderElection#failed", "LeaderElection#revoke",
+			"LeaseObservers#call", "LettuceCommands#failed", "LockLines#reportMaxHold", "LockLines#reportWait",
+			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
+			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
+			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",
+			"NamedReleases#release", "OversizedHeader#warn", "ReactiveKeptLeases#release", "RedlockNodes#answered",
+			"RedlockNodes#refusal", "RedlockNodes#report", "RefusedRecords#accept", "RunOutcomes#writeNow",
+			"Sections#reportUnlocked", "TransactionClaims#notRestored", "TransactionFence#acquired",
+			"TransactionFence#fence");
 
 	@ArchTest
 	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();
@@ -290,6 +318,43 @@ class ArchitectureTests {
 		.because("its configuration would be created too early to be processed itself")
 		.allowEmptyShould(true);
 
+	/** A message must stand on its own: the user of a jar has no manual. */
+	@ArchTest
+	static void messagesNameNoPageOfTheManual(JavaClasses mainCode) throws IOException {
+		for (JavaClass type : mainCode) {
+			try (InputStream bytes = type.getSource().orElseThrow().getUri().toURL().openStream()) {
+				assertThat(new String(bytes.readAllBytes(), StandardCharsets.ISO_8859_1).contains("docs/"))
+					.as("%s names a page", type.getName())
+					.isFalse();
+			}
+		}
+	}
+
+	@ArchTest
+	static void onlyTheReporterWarnsAboutAnythingButEvents(JavaClasses mainCode) {
+		assertThat(mainCode.stream()
+			.flatMap((type) -> type.getAccessesFromSelf().stream())
+			.filter((access) -> access.getTargetOwner().isEquivalentTo(Log.class)
+					&& Set.of("warn", "error", "fatal").contains(access.getName()))
+			.map((access) -> outermost(access.getOriginOwner()).getSimpleName() + "#" + access.getOrigin().getName())
+			.filter((method) -> !method.equals("Reporter#report"))
+			.collect(Collectors.toSet()))
+			.as("what the application or a server does wrong needs a Risk and the Reporter")
+			.containsExactlyInAnyOrderElementsOf(EVENTS);
+	}
+
+	@ArchTest
+	static final ArchRule everyReportHasAnId = noClasses().that()
+		.doNotBelongToAnyOf(LockMistakes.class, Risk.class, Report.class, Reporter.class)
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("a report without an id is made",
+				(JavaAccess<?> access) -> access.getName().equals("OF_THE_APPLICATION")
+						|| (access.getTargetOwner().isEquivalentTo(LockMistakes.class)
+								&& Set.of("report", "suspect").contains(access.getName()))))
+		.orShould()
+		.dependOnClassesThat()
+		.resideInAnyPackage("org.slf4j..", "java.util.logging..");
+
 	@ArchTest
 	static void testsNameTheServersThatTheyNeed(JavaClasses mainCode) {
 		DescribedPredicate<JavaAnnotation<?>> condition = DescribedPredicate.describe("a condition of JUnit",
@@ -320,8 +385,8 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", SUBMISSION, STATE, DATA_SOURCES, "core",
-				"leader", "once", "assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, SUBMISSION, STATE, DATA_SOURCES,
+				"core", "leader", "once", "assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -329,26 +394,28 @@ class ArchitectureTests {
 		layers = layers.whereLayer("fencing").mayNotAccessAnyLayer();
 		layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
-		layers = layers.whereLayer(STATE).mayOnlyAccessLayers("root", "internal");
-		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers("sql", STATE, "root", "internal");
+		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root");
+		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, "root", "internal");
+		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
 		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
-		layers = layers.whereLayer("sql").mayOnlyAccessLayers("root", "fencing", "internal");
+		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
-				.mayOnlyAccessLayers("backend", "sql", STATE, DATA_SOURCES, "root", "fencing", "internal");
+				.mayOnlyAccessLayers(REPORT, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing", "internal");
 		}
 		// No backend: its library may be absent at run time
-		layers = layers.whereLayer("core").mayOnlyAccessLayers("backend", "root", "fencing", "internal");
+		layers = layers.whereLayer("core").mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
 		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing", "internal");
 		for (String feature : List.of("once", "assumption")) {
-			layers = layers.whereLayer(feature).mayOnlyAccessLayers("core", "backend", "root", "fencing", "internal");
+			layers = layers.whereLayer(feature)
+				.mayOnlyAccessLayers(REPORT, "core", "backend", "root", "fencing", "internal");
 		}
 		layers = layers.whereLayer(BOOT).mayOnlyAccessLayers("assumption", "core", "root", "fencing");
 		layers = layers.whereLayer(BOOT_4).mayNotBeAccessedByAnyLayer();
 		for (String entrance : ENTRANCES) {
 			List<String> below = new ArrayList<>(
-					List.of("leader", "once", "assumption", "core", "root", "fencing", "internal"));
+					List.of(REPORT, "leader", "once", "assumption", "core", "root", "fencing", "internal"));
 			if (entrance.equals("transaction") || entrance.equals("jpa")) {
 				below.add(STATE);
 			}

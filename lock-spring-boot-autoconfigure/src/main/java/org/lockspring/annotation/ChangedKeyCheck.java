@@ -3,7 +3,8 @@ package org.lockspring.annotation;
 import java.util.List;
 
 import org.lockspring.LockKeyException;
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.ProxyMethodInvocation;
 
@@ -14,7 +15,7 @@ import org.springframework.aop.ProxyMethodInvocation;
  *
  * @param locks the locks that the call acquires
  */
-record ChangedKeyCheck(LockedMethod method, List<PlannedLock> locks, LockMistakes mistakes) {
+record ChangedKeyCheck(LockedMethod method, List<PlannedLock> locks, Reporter reporter) {
 
 	private static final String ATTRIBUTE = ChangedKeyCheck.class.getName();
 
@@ -25,7 +26,7 @@ record ChangedKeyCheck(LockedMethod method, List<PlannedLock> locks, LockMistake
 	/** Check a call that has passed its last advice. */
 	static void reached(ProxyMethodInvocation invocation) {
 		if (invocation.getUserAttribute(ATTRIBUTE) instanceof ChangedKeyCheck check && check.hasChanged(invocation)) {
-			check.mistakes.report(check.method + " key",
+			check.reporter.report(Risk.CHANGED_KEY, check.method + " key",
 					"its value has changed between the lock and the method, as if an aspect had chosen another "
 							+ "tenant, so the call holds the wrong lock",
 					"Build the key from the argument that the aspect uses, or choose the tenant before the call");

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.expression.Expression;
@@ -30,10 +31,10 @@ import org.springframework.expression.spel.standard.SpelExpressionParser;
  * @param method the method whose parameters the key can use
  * @param names the names of those parameters; none for the name of an election
  * @param placeholders finds properties
- * @param mistakes receives the reports
+ * @param reporter receives the reports
  */
 record ConstantKeyCheck(String subject, Method method, List<String> names, Placeholders placeholders,
-		LockMistakes mistakes) {
+		Reporter reporter) {
 
 	private static final String PATH = "([\\p{L}_][\\p{L}\\w]*(?:\\.[\\p{L}\\w]+(?:\\(\\))?)*)";
 
@@ -78,7 +79,8 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 						remedy + ", or set the property");
 			}
 			if (!quoted) {
-				this.mistakes.report(this.subject, problem + ", so all calls share that part of the key",
+				this.reporter.report(Risk.CONSTANT_KEY, this.subject,
+						problem + ", so all calls share that part of the key",
 						remedy + ". If the property is intended, write \"%s\""
 							.formatted(declared.replace(placeholder, "#{'" + placeholder + "'}")));
 			}
@@ -117,7 +119,8 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 		if (!corrected.equals(text)) {
 			String consequence = corrected.contains("#{#") ? "so calls with different arguments share one key"
 					: corrected.contains("#{@") ? "and no bean is called" : "and no property is inserted";
-			this.mistakes.report(this.subject, "the text of \"%s\" is taken literally, %s".formatted(text, consequence),
+			this.reporter.report(Risk.CONSTANT_KEY, this.subject,
+					"the text of \"%s\" is taken literally, %s".formatted(text, consequence),
 					"Write \"%s\". %s".formatted(corrected, intention));
 		}
 	}

@@ -1,6 +1,8 @@
 package org.lockspring.annotation;
 
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
 import org.springframework.expression.TypedValue;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelNode;
@@ -15,9 +17,9 @@ import org.springframework.expression.spel.ast.Ternary;
  * Reports calls in which a part of the key is empty, because they all share one key.
  *
  * @param subject the method and its attribute
- * @param mistakes receives the reports, which never contain a value
+ * @param reporter receives the reports, which never contain a value
  */
-record EmptyParts(String subject, LockMistakes mistakes) {
+record EmptyParts(String subject, Reporter reporter) {
 
 	/**
 	 * Return a node with the same value and text that reports an empty value.
@@ -39,7 +41,7 @@ record EmptyParts(String subject, LockMistakes mistakes) {
 				TypedValue typed = part.getValueInternal(state);
 				Object value = typed.getValue();
 				if ((value == null) ? nullable : (value instanceof CharSequence chars && chars.toString().isBlank())) {
-					mistakes().report(subject(), problem, remedy);
+					reporter().report(Risk.BLANK_KEY_PART, subject(), problem, remedy);
 				}
 				return typed;
 			}

@@ -2,7 +2,8 @@ package org.lockspring.annotation;
 
 import java.util.stream.Stream;
 
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -41,9 +42,9 @@ final class EventListeners {
 	}
 
 	/** Report a listener whose record no error handler can keep. */
-	static void checkLateFailure(LockedMethod method, LockMistakes mistakes) {
+	static void checkLateFailure(LockedMethod method, Reporter reporter) {
 		if (isKafkaListener(method) && method.completion() != LockedMethod.Completion.RETURN) {
-			mistakes.suspect(method.toString(),
+			reporter.suspect(Risk.ASYNC_KAFKA_LISTENER, method.toString(),
 					"Spring Kafka acknowledges a record whose asynchronous result fails, so a busy lock can lose it",
 					"Let the listener do its work before it returns");
 		}

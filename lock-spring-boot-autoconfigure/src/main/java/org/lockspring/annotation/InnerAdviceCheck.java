@@ -4,25 +4,21 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 
-import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.Advisor;
 import org.springframework.aop.Pointcut;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Reports advice that should precede a transaction of the library, but that the library
  * cannot get behind: that of an inner or frozen proxy, and woven aspects.
  */
 final class InnerAdviceCheck {
-
-	private static final Log logger = LogFactory.getLog(InnerAdviceCheck.class);
 
 	private static final String CONSEQUENCE = "runs inside the transaction that the library begins, so it cannot "
 			+ "choose the tenant or the database, and the work can commit in the default one";
@@ -32,7 +28,7 @@ final class InnerAdviceCheck {
 
 	private final LockBeans beans;
 
-	private final Supplier<LockMistakes> mistakes;
+	private final Reporter reporter;
 
 	/** The woven methods that need no further check. */
 	private final Set<Method> checked = ConcurrentHashMap.newKeySet();
@@ -42,7 +38,7 @@ final class InnerAdviceCheck {
 
 	InnerAdviceCheck(BeanFactory beanFactory, LockBeans beans) {
 		this.beans = beans;
-		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+		this.reporter = Reporter.of(beanFactory);
 	}
 
 	/**
@@ -66,12 +62,11 @@ final class InnerAdviceCheck {
 					&& !Pointcut.TRUE.equals(selected.getPointcut()) && LockAdvisors.surrounds(advisor, method)
 					&& this.beans.beginsTransaction(method))
 			.findFirst()
-			.ifPresent((advisor) -> this.mistakes.get()
-				.report(method.toString(),
-						"the advice %s belongs to a frozen or inner proxy, and %s"
-							.formatted(advisor.getAdvice().getClass().getName(), CONSEQUENCE),
-						"Let one proxy that is not frozen apply all advice, or move that advice to a method of "
-								+ "another bean that calls this one"));
+			.ifPresent((advisor) -> this.reporter.report(Risk.ASPECT_INSIDE_LOCK, method.toString(),
+					"the advice %s belongs to a frozen or inner proxy, and %s"
+						.formatted(advisor.getAdvice().getClass().getName(), CONSEQUENCE),
+					"Let one proxy that is not frozen apply all advice, or move that advice to a method of "
+							+ "another bean that calls this one"));
 	}
 
 	/** Check a woven method, inside the lock's advice. Only a call shows their order. */
@@ -82,15 +77,16 @@ final class InnerAdviceCheck {
 		boolean begins = this.beans.beginsTransaction(method);
 		boolean advised = (begins || method.hasMinHold()) && WovenAdvice.isInsideLock(method);
 		if (begins && advised && !WovenAdvice.hasTransactionOfProxy(method)) {
-			this.mistakes.get().report(method.toString(), "a woven aspect " + CONSEQUENCE, PRECEDENCE);
+			this.reporter.report(Risk.ASPECT_INSIDE_LOCK, method.toString(), "a woven aspect " + CONSEQUENCE,
+					PRECEDENCE);
 		}
 		if (begins || method.hasMinHold()) {
 			warnAboutBeforeAdvice(method);
 		}
 		if (this.checked.add(method.method()) && method.hasMinHold() && advised) {
-			logger.warn(("%s: a woven aspect runs inside the lock. If it denies a call, that caller still keeps the "
-					+ "lock for its minHold. %s")
-				.formatted(method, PRECEDENCE));
+			this.reporter.suspect(Risk.ASPECT_INSIDE_LOCK, method.toString(),
+					"a woven aspect runs inside the lock. If it denies a call, that caller still keeps the lock for its minHold",
+					PRECEDENCE);
 		}
 	}
 
@@ -103,16 +99,16 @@ final class InnerAdviceCheck {
 		try {
 			List<String> aspects = ListedAspects.withUnorderedBeforeAdvice(loader);
 			if (!aspects.isEmpty()) {
-				logger
-					.warn(("%s: the before advice of %s may run inside the lock and its transaction. There, it cannot "
-							+ "choose the tenant or the database, and a caller that it denies keeps the lock for its "
-							+ "minHold. %s")
-						.formatted(method, String.join(" and ", aspects), PRECEDENCE));
+				this.reporter.suspect(Risk.ASPECT_INSIDE_LOCK, method.toString(),
+						("the before advice of %s may run inside the lock and its transaction. There, it cannot choose the "
+								+ "tenant or the database, and a caller that it denies keeps the lock for its minHold")
+							.formatted(String.join(" and ", aspects)),
+						PRECEDENCE);
 			}
 		}
 		catch (RuntimeException | LinkageError ex) {
 			// An application that is woven at compile time may have no weaver
-			logger.debug("The aspects in aop.xml cannot be checked", ex);
+			LogFactory.getLog(InnerAdviceCheck.class).debug("The aspects in aop.xml cannot be checked", ex);
 		}
 	}
 

@@ -6,11 +6,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 import org.lockspring.LockMode;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.CallerContext;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockOperations;
 import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.cache.interceptor.CacheInterceptor;
@@ -27,7 +27,7 @@ final class LockBeans {
 
 	private final OnceCalls once;
 
-	private final Supplier<LockMistakes> mistakes;
+	private final Reporter reporter;
 
 	private final BeanFactory beanFactory;
 
@@ -42,11 +42,11 @@ final class LockBeans {
 				|| beanFactory.getBeanProvider(LocalTransactions.class).getIfAvailable() != null);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.once = new OnceCalls(beanFactory);
-		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+		this.reporter = Reporter.of(beanFactory);
 	}
 
-	LockMistakes mistakes() {
-		return this.mistakes.get();
+	Reporter reporter() {
+		return this.reporter;
 	}
 
 	LockOperations operations() {

@@ -3,7 +3,9 @@ package org.lockspring.annotation;
 import java.util.Collection;
 import java.util.Objects;
 
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.cache.interceptor.CacheEvictOperation;
 import org.springframework.cache.interceptor.CacheInterceptor;
@@ -24,8 +26,8 @@ final class LockCacheCheck {
 	static void checkPath(LockedMethod method, CallPath path, LockBeans beans) {
 		if (path.outside().stream().anyMatch((step) -> stores(step, method))
 				&& method.locks().stream().anyMatch(beans::isInTransaction)) {
-			beans.mistakes()
-				.suspect(method.toString(),
+			beans.reporter()
+				.suspect(Risk.CACHED_AFTER_RELEASE, method.toString(),
 						"its result is cached after its transaction has released the lock, because an aspect or a retry "
 								+ "between them must precede that transaction. An older result can replace a newer one",
 						"Make the method @Transactional, and give that advice a lower @Order than the caching has");
@@ -42,14 +44,14 @@ final class LockCacheCheck {
 	}
 
 	/** Report a lock that is outside of the cache, so that cache hits need it. */
-	static void check(BeanFactory beanFactory, LockedMethod method, LockMistakes mistakes) {
+	static void check(BeanFactory beanFactory, LockedMethod method, Reporter reporter) {
 		if (method.locks().stream().allMatch((lock) -> lock.leader() != null)) {
 			return;
 		}
 		String annotation = isCacheable(beanFactory, method) ? "@Cacheable"
 				: hasCacheResult(beanFactory, method) ? "@CacheResult" : null;
 		if (annotation != null) {
-			mistakes.report(method.toString(),
+			reporter.report(Risk.LOCKED_CACHE_HIT, method.toString(),
 					"the lock is outside of " + annotation
 							+ ", so cache hits acquire it too, and concurrent readers find it busy",
 					("Move %s to a method of another bean that calls this one, and give the lock a waitTime. If cache "

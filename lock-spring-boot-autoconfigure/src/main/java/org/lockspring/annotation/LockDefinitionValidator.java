@@ -21,9 +21,9 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.report.Reporter;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
@@ -218,13 +218,13 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		if (reaction == SelfInvocation.IGNORE || this.postProcessor.mode() != AdviceMode.PROXY) {
 			return;
 		}
-		LockMistakes mistakes = LockMistakes.of(this.beanFactory);
-		this.beans.get().values().stream().distinct().flatMap(SelfInvocationCheck::check).forEach((problem) -> {
-			if (reaction == SelfInvocation.FAIL) {
-				throw problem;
-			}
-			mistakes.report(problem.getSubject(), problem.getProblem(), problem.getRemedy());
-		});
+		Reporter reporter = Reporter.of(this.beanFactory);
+		this.beans.get()
+			.values()
+			.stream()
+			.distinct()
+			.flatMap(SelfInvocationCheck::check)
+			.forEach((report) -> reporter.report(report, reaction == SelfInvocation.FAIL || reporter.isFailing()));
 	}
 
 	LockedMethods lockedMethods() {
@@ -247,7 +247,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods());
-		methods().forEach((method) -> EventListeners.checkLateFailure(method, LockMistakes.of(this.beanFactory)));
+		methods().forEach((method) -> EventListeners.checkLateFailure(method, Reporter.of(this.beanFactory)));
 		LockSenderCheck.check(this.beanFactory, methods());
 		LockSubmissionCheck.check(this.beanFactory, methods());
 		// A missing template stops the application now, and not at the first call
@@ -396,7 +396,9 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 				}
 				if (order <= lockOrder && !this.warned) {
 					this.warned = true;
-					logger.warn(("Transactions have order %d, and locks have lock.annotation.order %d. Locks are still "
+					// Nothing is wrong, but the property does not do what its author may
+					// think
+					logger.info(("Transactions have order %d, and locks have lock.annotation.order %d. Locks are still "
 							+ "outside of transactions, as at %s, because this is the order of a post-processor, and "
 							+ "not of an advisor")
 						.formatted(order, lockOrder, method));

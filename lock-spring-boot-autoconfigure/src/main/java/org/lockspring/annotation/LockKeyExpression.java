@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
@@ -75,10 +75,10 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 
 	/**
 	 * Parse a key. The other parameters are those of the record.
-	 * @param mistakes receives the calls in which a part of the key is empty
+	 * @param reporter receives the calls in which a part of the key is empty
 	 * @throws InvalidLockDefinitionException if the key would fail in every call
 	 */
-	static LockKeyExpression parse(String text, String method, Method declaring, LockMistakes mistakes,
+	static LockKeyExpression parse(String text, String method, Method declaring, Reporter reporter,
 			ConfigurableBeanFactory beans) {
 		String subject = method + " key";
 		if (!StringUtils.hasText(text)) {
@@ -95,7 +95,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 			LockKeyCheck check = new LockKeyCheck(text, subject, declaring, parameterNames.getParameterNames(declaring),
 					beans);
 			check.check(node, Root.class, Root.class);
-			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, mistakes)),
+			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, reporter)),
 					check.usesBeans() ? new BeanFactoryResolver(beans) : null);
 		}
 		catch (ParseException | IllegalStateException ex) {

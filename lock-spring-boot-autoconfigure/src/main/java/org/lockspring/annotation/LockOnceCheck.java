@@ -16,6 +16,8 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.OnceJob;
 import org.springframework.beans.factory.BeanFactory;
@@ -33,7 +35,7 @@ final class LockOnceCheck {
 	}
 
 	static void check(BeanFactory beanFactory, Stream<LockedMethod> methods) {
-		LockMistakes mistakes = LockMistakes.of(beanFactory);
+		Reporter reporter = Reporter.of(beanFactory);
 		Map<String, LockedMethod> byKey = new HashMap<>();
 		methods.filter(LockedMethod::isOnce).sorted(Comparator.comparing(LockedMethod::toString)).forEach((method) -> {
 			PlannedLock lock = method.locks().get(0);
@@ -50,7 +52,7 @@ final class LockOnceCheck {
 			}
 			if (job.repeatFailed()) {
 				runs.validate(method.method(), method.type());
-				checkSkippedEvents(method, lock, mistakes);
+				checkSkippedEvents(method, lock, reporter);
 			}
 			else if (beanFactory.getBean(LockBackends.class).transactions() != null) {
 				throw method.refuse(
@@ -58,10 +60,10 @@ final class LockOnceCheck {
 								+ "transaction begins, but that transaction has the lock (lock.correctness.backend)",
 						"Set the property to another backend than 'transaction', or remove repeatFailed = false");
 			}
-			DurationScale.PERIOD.check(method + " once", once.text(), mistakes);
-			checkSharedKey(method, job, byKey, mistakes);
+			DurationScale.PERIOD.check(method + " once", once.text(), LockMistakes.of(beanFactory));
+			checkSharedKey(method, job, byKey, reporter);
 			if (requireTable(method, runs)) {
-				checkNamespace(method, formerNamespaces(runs, job), mistakes);
+				checkNamespace(method, formerNamespaces(runs, job), reporter);
 			}
 			runs.declare(job);
 			if (job.periods().isScheduled() && (lock.key().expression() == null || !job.name().contains("{}"))) {
@@ -70,9 +72,9 @@ final class LockOnceCheck {
 		});
 	}
 
-	private static void checkSkippedEvents(LockedMethod method, PlannedLock lock, LockMistakes mistakes) {
+	private static void checkSkippedEvents(LockedMethod method, PlannedLock lock, Reporter reporter) {
 		if (lock.onBusy() == OnBusy.SKIP && EventListeners.isRedelivered(method)) {
-			mistakes.report(method + " onBusy",
+			reporter.report(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
 					"Remove onBusy = OnBusy.SKIP. A void listener still skips work that is done; one with a result or an "
 							+ "Acknowledgment throws WorkAlreadyDoneException to its error handler");
@@ -81,14 +83,14 @@ final class LockOnceCheck {
 
 	/** Runs are remembered by key, and not by method. */
 	private static void checkSharedKey(LockedMethod method, OnceJob job, Map<String, LockedMethod> byKey,
-			LockMistakes mistakes) {
+			Reporter reporter) {
 		LockKeyExpression key = method.locks().get(0).key();
 		LockedMethod other = byKey.putIfAbsent(job.name(), method);
 		// Overloads are one piece of work
 		if (other != null
 				&& !(other.type() == method.type() && other.method().getName().equals(method.method().getName())
 						&& onceText(other).equals(onceText(method)))) {
-			mistakes.report(method + " key",
+			reporter.report(Risk.SHARED_ONCE_KEY, method + " key",
 					"%s has the same key '%s', and both are done once, so that a run of one can let the other be skipped"
 						.formatted(other, key.name()),
 					("Give one of them a key of its own, such as \"%s:%s\"; its earlier runs then no longer count. If "
@@ -112,10 +114,10 @@ final class LockOnceCheck {
 		}
 	}
 
-	private static void checkNamespace(LockedMethod method, List<String> former, LockMistakes mistakes) {
+	private static void checkNamespace(LockedMethod method, List<String> former, Reporter reporter) {
 		if (!former.isEmpty()) {
 			String names = former.stream().map(LockRequest::describe).collect(Collectors.joining(", "));
-			mistakes.report(method.toString(),
+			reporter.report(Risk.RUNS_IN_OTHER_NAMESPACE, method.toString(),
 					("its runs are remembered under the namespace %s, and none under that of this application "
 							+ "(lock.namespace, by default spring.application.name), so that work that is done runs again")
 						.formatted(names),

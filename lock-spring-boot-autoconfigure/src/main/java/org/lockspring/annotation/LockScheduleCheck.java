@@ -9,9 +9,10 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -33,12 +34,10 @@ import org.springframework.scheduling.config.TaskSchedulerRouter;
  */
 final class LockScheduleCheck {
 
-	private static final Log logger = LogFactory.getLog(LockScheduleCheck.class);
-
 	private LockScheduleCheck() {
 	}
 
-	/** Log one warning if the methods can occupy the whole scheduler. */
+	/** Report the methods if they can occupy the whole scheduler. */
 	static void check(ListableBeanFactory beanFactory, Stream<LockedMethod> methods) {
 		List<LockedMethod> waiting = methods.filter(LockScheduleCheck::waitsOnScheduler).toList();
 		if (waiting.isEmpty() || beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false,
@@ -52,13 +51,15 @@ final class LockScheduleCheck {
 			waiting = waiting.stream().filter((method) -> shared && hasFixedDelay(method)).toList();
 		}
 		if (!waiting.isEmpty() && waiting.size() >= threads(scheduler)) {
-			logger.warn(("Scheduled methods may wait for their locks and occupy all threads of the scheduler, so that "
-					+ "other scheduled methods cannot run meanwhile: %s. Set waitTime = \"0s\" with onBusy = OnBusy.SKIP, "
-					+ "or raise spring.task.scheduling.pool.size, or use virtual threads "
-					+ "(spring.threads.virtual.enabled=true) with a fixed rate or a cron expression")
-				.formatted(waiting.stream()
-					.map((method) -> method + " for " + waitTime(method))
-					.collect(Collectors.joining(", "))));
+			Reporter.of(beanFactory)
+				.report(new Report(Risk.BLOCKED_SCHEDULER, false,
+						waiting.stream()
+							.map((method) -> method + " for " + waitTime(method))
+							.collect(Collectors.joining(", ")),
+						"these scheduled methods may wait for their locks and occupy all threads of the scheduler, so that "
+								+ "other scheduled methods cannot run meanwhile",
+						"Set waitTime = \"0s\" with onBusy = OnBusy.SKIP, or raise spring.task.scheduling.pool.size, or use "
+								+ "virtual threads (spring.threads.virtual.enabled=true) with a fixed rate or a cron expression"));
 		}
 	}
 

@@ -77,7 +77,7 @@ final class LockedCall {
 		this.inner = advised ? locks.stream().filter(beans::isInTransaction).toList() : List.of();
 		this.advice = (advised && !this.outer.isEmpty()) ? new PendingAdvice() : null;
 		if (path.start() != null && method.hasKeyFromBean()) {
-			new ChangedKeyCheck(method, planned, beans.mistakes()).attachTo((ProxyMethodInvocation) invocation);
+			new ChangedKeyCheck(method, planned, beans.reporter()).attachTo((ProxyMethodInvocation) invocation);
 		}
 		if (advised || !path.inside().isEmpty()) {
 			((ProxyMethodInvocation) invocation).setUserAttribute(ATTRIBUTE, this);

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import org.aopalliance.intercept.MethodInvocation;
@@ -18,6 +17,8 @@ import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.SoleTransaction;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.submission.Submission;
 import org.lockspring.internal.submission.UnknownSenders;
 
@@ -30,7 +31,6 @@ import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Prepares the locks of each method once, from its annotations and the properties.
@@ -43,7 +43,7 @@ final class LockedMethods {
 
 	private final Placeholders placeholders;
 
-	private final Supplier<LockMistakes> mistakes;
+	private final Reporter reporter;
 
 	private final AdviceMode mode;
 
@@ -55,7 +55,7 @@ final class LockedMethods {
 		this.mode = mode;
 		this.beanFactory = beanFactory;
 		this.placeholders = new Placeholders(beanFactory);
-		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+		this.reporter = Reporter.of(beanFactory);
 	}
 
 	/**
@@ -96,7 +96,7 @@ final class LockedMethods {
 				locks.getOrDefault(true, List.of()), submission);
 		// A woven lock is inside of the cache's proxy
 		if (locked.isLocked() && this.mode == AdviceMode.PROXY) {
-			LockCacheCheck.check(this.beanFactory, locked, this.mistakes.get());
+			LockCacheCheck.check(this.beanFactory, locked, this.reporter);
 		}
 		return locked;
 	}
@@ -105,7 +105,7 @@ final class LockedMethods {
 	void checkBeans(LockedMethod method) {
 		method.keys()
 			.filter((key) -> key.beans() != null)
-			.forEach((key) -> LockKeyExpression.parse(key.text(), key.method(), key.declaring(), this.mistakes.get(),
+			.forEach((key) -> LockKeyExpression.parse(key.text(), key.method(), key.declaring(), this.reporter,
 					this.beanFactory));
 	}
 
@@ -173,21 +173,20 @@ final class LockedMethods {
 		return new PlannedSubmission(request,
 				annotation.user().isEmpty() ? null : key(annotation.user(), declaration, declaring, subject),
 				annotation.key().isEmpty() ? null : key(annotation.key(), declaration, declaring, subject),
-				new UnknownSenders(request.minHold(), (name) -> this.mistakes.get()
-					.suspect(subject, "two requests without a principal were equal but for '" + name
-							+ "', and counted as those "
-							+ "of different users. If that value changes with each click, duplicates get through",
-							"Set 'user' in @RejectDuplicates to what identifies a caller")));
+				new UnknownSenders(request.minHold(), (name) -> this.reporter.suspect(Risk.UNKNOWN_SUBMITTER, subject,
+						"two requests without a principal were equal but for '" + name + "', and counted as those "
+								+ "of different users. If that value changes with each click, duplicates get through",
+						"Set 'user' in @RejectDuplicates to what identifies a caller")));
 	}
 
 	private LockKeyExpression key(String declared, MergedAnnotation<DistributedLock> declaration, Method declaring,
 			String subject) {
 		boolean election = leader(declaration.getMetaSource()) != null;
 		ConstantKeyCheck check = new ConstantKeyCheck(subject + " key", declaring,
-				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.mistakes.get());
+				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.reporter);
 		check.checkPlaceholders(declared);
 		LockKeyExpression key = LockKeyExpression.parse(resolve(subject + " key", declared), subject, declaring,
-				this.mistakes.get(), this.beanFactory);
+				this.reporter, this.beanFactory);
 		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);
 		return election ? key.unquoted() : key;
 	}
@@ -201,7 +200,7 @@ final class LockedMethods {
 	}
 
 	private void checkNotEmpty(String subject, String text, String consequence) {
-		this.placeholders.checkNotEmpty(subject, text, consequence, this.mistakes.get());
+		this.placeholders.checkNotEmpty(subject, text, consequence, this.reporter);
 	}
 
 	private static LockRequest withShared(LockRequest request, String subject, DistributedLock annotation) {
@@ -242,7 +241,7 @@ final class LockedMethods {
 		try {
 			LockRequest changed = change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
 			DurationScale scale = subject.endsWith(" waitTime") ? DurationScale.WAIT : DurationScale.LEASE;
-			scale.check(subject, text, this.mistakes.get());
+			scale.check(subject, text, LockMistakes.of(this.beanFactory));
 			return changed;
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {

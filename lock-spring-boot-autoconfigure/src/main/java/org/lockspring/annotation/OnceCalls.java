@@ -9,10 +9,11 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockRun;
 import org.lockspring.WorkAlreadyDoneException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.CurrentOnce;
 import org.lockspring.internal.RepeatableWork;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.OnceJob;
 import org.springframework.beans.factory.BeanFactory;
@@ -25,11 +26,11 @@ final class OnceCalls {
 
 	private final Supplier<LockRuns> runs;
 
-	private final Supplier<LockMistakes> mistakes;
+	private final Reporter reporter;
 
 	OnceCalls(BeanFactory beanFactory) {
 		this.runs = SingletonSupplier.of(() -> beanFactory.getBean(LockRuns.class));
-		this.mistakes = SingletonSupplier.of(() -> LockMistakes.of(beanFactory));
+		this.reporter = Reporter.of(beanFactory);
 	}
 
 	/**
@@ -70,21 +71,19 @@ final class OnceCalls {
 				return done.apply(run);
 			});
 			if (work instanceof RepeatableWork call && call.runs().size() > 1) {
-				this.mistakes.get()
-					.suspect(method.toString(),
-							"its advice calls it in several databases. If the work is done in one of them, that ends "
-									+ "the advice, so a failed run in a later one is not repeated",
-							"Loop over the tenants in the caller, and put the tenant into the key");
+				this.reporter.suspect(Risk.ONCE_IN_SEVERAL_DATABASES, method.toString(),
+						"its advice calls it in several databases. If the work is done in one of them, that ends "
+								+ "the advice, so a failed run in a later one is not repeated",
+						"Loop over the tenants in the caller, and put the tenant into the key");
 			}
 			return result;
 		}
 		catch (WorkAlreadyDoneException inner) {
 			// The method's own work is reported through 'done'
-			this.mistakes.get()
-				.report(method.toString(),
-						"the WorkAlreadyDoneException of an inner call has ended it, so that its own work has failed, "
-								+ "and its caller can mistake that for work that is done",
-						"Catch the exception around the inner call, and go on or throw an exception of your own");
+			this.reporter.report(Risk.INNER_DUPLICATE, method.toString(),
+					"the WorkAlreadyDoneException of an inner call has ended it, so that its own work has failed, "
+							+ "and its caller can mistake that for work that is done",
+					"Catch the exception around the inner call, and go on or throw an exception of your own");
 			throw new WorkAlreadyDoneException(lease.key(), inner);
 		}
 		finally {

@@ -6,7 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 
 /**
@@ -63,11 +64,12 @@ record Placeholders(ConfigurableBeanFactory beanFactory) {
 	 * Report each placeholder that is empty, unless its default says that it may be.
 	 * @param consequence a clause that says what happens without the value
 	 */
-	void checkNotEmpty(String subject, String text, String consequence, LockMistakes mistakes) {
+	void checkNotEmpty(String subject, String text, String consequence, Reporter reporter) {
 		for (String placeholder : in(text)) {
 			String value = value(placeholder);
 			if (value != null && value.isBlank() && !EMPTY_DEFAULT.matcher(placeholder).find()) {
-				mistakes.report(subject, "%s is empty, so %s".formatted(placeholder, consequence),
+				reporter.report(Risk.EMPTY_PLACEHOLDER, subject,
+						"%s is empty, so %s".formatted(placeholder, consequence),
 						"Give the property a value. If it may be empty, write %s:}"
 							.formatted(placeholder.replaceFirst("(?s)(:.*|})$", "")));
 			}

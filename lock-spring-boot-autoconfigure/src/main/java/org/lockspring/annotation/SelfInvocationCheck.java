@@ -8,7 +8,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Risk;
 import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -27,11 +28,10 @@ import org.springframework.util.ReflectionUtils;
 record SelfInvocationCheck(SelfCalls calls, Map<String, LockedMethod> locked) {
 
 	private static final String REMEDY = "Move the method to another bean, use LockTemplate, or set "
-			+ "lock.annotation.mode=aspectj and weave the class. If the call needs no lock, set "
-			+ "lock.annotation.self-invocation=ignore";
+			+ "lock.annotation.mode=aspectj and weave the class";
 
-	/** Return an exception for each call that bypasses one of the locks of a bean. */
-	static Stream<InvalidLockDefinitionException> check(List<LockedMethod> methods) {
+	/** Return a report for each call that bypasses one of the locks of a bean. */
+	static Stream<Report> check(List<LockedMethod> methods) {
 		Class<?> type = methods.get(0).type();
 		Map<String, LockedMethod> locked = new HashMap<>();
 		ReflectionUtils.doWithMethods(type,
@@ -46,12 +46,14 @@ record SelfInvocationCheck(SelfCalls calls, Map<String, LockedMethod> locked) {
 			.flatMap((declaring) -> new SelfInvocationCheck(SelfCalls.in(declaring, overridden), locked).find());
 	}
 
-	private Stream<InvalidLockDefinitionException> find() {
+	private Stream<Report> find() {
 		return this.calls.all().stream().flatMap((call) -> {
 			LockedMethod callee = this.calls.isPrivate(call.callee()) ? null : this.locked.get(call.callee());
 			return (callee == null || holdsLocks(call.caller(), callee, new HashSet<>())) ? Stream.empty()
-					: Stream.of(callee.refuse(call.place() + " calls the method on 'this', which bypasses the Spring "
-							+ "bean: it runs without its lock", REMEDY));
+					: Stream.of(new Report(Risk.CALL_ON_THIS, true, callee.toString(),
+							call.place() + " calls the method on 'this', which bypasses the Spring "
+									+ "bean: it runs without its lock",
+							REMEDY));
 		});
 	}
 

@@ -25,6 +25,9 @@ import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -47,6 +50,8 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	private final Duration interval;
 
 	private final LockMistakes mistakes;
+
+	private final Reporter reporter;
 
 	private final Set<LockMode> modes = ConcurrentHashMap.newKeySet();
 
@@ -84,6 +89,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	public LockAssumptions(LockBackends backends, Supplier<List<Source>> others, UnmetAssumptions reaction,
 			Duration interval, LockMistakes mistakes) {
 		this.mistakes = mistakes;
+		this.reporter = Reporter.of(mistakes);
 		this.backends = backends;
 		this.others = others;
 		this.reaction = reaction;
@@ -120,7 +126,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	public void require() {
 		if (this.reaction == UnmetAssumptions.FAIL && this.modes.contains(LockMode.CORRECTNESS)) {
 			List<Result> broken = check().stream()
-				.filter((result) -> result.isBroken() && result.risks().containsKey(LockMode.CORRECTNESS))
+				.filter((result) -> isUnmet(result) && result.risks().containsKey(LockMode.CORRECTNESS))
 				.toList();
 			if (!broken.isEmpty()) {
 				throw new InvalidLockDefinitionException("lock.correctness.unmet-assumptions",
@@ -155,9 +161,9 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	}
 
 	/**
-	 * Return the assumptions that do not hold, unless the user has chosen to ignore them.
-	 * {@linkplain Result#advisory() Advisory} ones count only with
-	 * {@link UnmetAssumptions#FAIL}.
+	 * Return the assumptions that do not hold, unless the user has chosen to ignore them
+	 * or declared them as intended. {@linkplain Result#advisory() Advisory} ones count
+	 * only with {@link UnmetAssumptions#FAIL}.
 	 * @return results of the latest check
 	 */
 	public List<Result> unmet() {
@@ -169,7 +175,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 			case WARN -> !result.advisory();
 			case FAIL -> true;
 			case IGNORE -> false;
-		};
+		} && !this.reporter.isIntended(Risk.UNMET_ASSUMPTION, result.report().names());
 	}
 
 	private void checkAndLog() {
@@ -177,19 +183,14 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 			List<Result> before = this.logged;
 			this.logged = check();
 			Set<String> wasUnmet = before.stream().filter(this::isUnmet).map(Result::id).collect(Collectors.toSet());
-			List<Result> broken = new ArrayList<>();
-			List<Result> repaired = new ArrayList<>();
-			for (Result result : this.logged) {
-				if (isUnmet(result) != wasUnmet.contains(result.id())) {
-					(isUnmet(result) ? broken : repaired).add(result);
-				}
-			}
+			List<Result> repaired = this.logged.stream()
+				.filter((result) -> !isUnmet(result) && wasUnmet.contains(result.id()))
+				.toList();
 			if (logger.isDebugEnabled() && !states(before).equals(states(this.logged))) {
 				logger.debug("Locks rest on these assumptions:" + describe(this.logged));
 			}
-			if (!broken.isEmpty()) {
-				logger.warn("Locks rest on assumptions that do not hold:" + describe(broken));
-			}
+			unmet().forEach((result) -> this.reporter.report(result.report()));
+			repaired.forEach((result) -> this.reporter.withdraw(result.report()));
 			if (!repaired.isEmpty()) {
 				logger.info("These assumptions of the locks no longer need attention:" + describe(repaired));
 			}
@@ -301,7 +302,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 		private String state() {
 			return switch (this.finding) {
 				case HOLDS -> "holds  ";
-				case VIOLATED -> this.advisory ? "advice " : "BROKEN ";
+				case VIOLATED -> this.advisory ? "covered" : "BROKEN ";
 				case UNCHECKED -> "unknown";
 			};
 		}
@@ -309,11 +310,25 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 		private String describe() {
 			String line = "\n  %s  %s: %s%s".formatted(state(), this.source, this.statement,
 					this.evidence.isEmpty() ? "" : " (" + this.evidence + ")");
-			String risk = this.risks.entrySet()
+
+			return !isBroken() ? line
+					: line + "\n           risk: %s\n           fix: %s".formatted(risk(), this.remedy);
+		}
+
+		private String risk() {
+			return this.risks.entrySet()
 				.stream()
 				.map((each) -> each.getKey() + ": " + each.getValue())
 				.collect(Collectors.joining("; "));
-			return !isBroken() ? line : line + "\n           risk: %s\n           fix: %s".formatted(risk, this.remedy);
+		}
+
+		/** Not certain, because {@code lock.on-mistake} does not apply to servers. */
+		private Report report() {
+			return new Report(Risk.UNMET_ASSUMPTION, false, this.source,
+					"the assumption \"" + this.statement + "\" does not hold",
+					this.remedy.isEmpty() ? "The store names no fix" : "Fix: " + this.remedy)
+				.named(this.statement, this.source)
+				.on((this.evidence.isEmpty() ? "" : "Found: " + this.evidence + ". ") + "Risk with " + risk());
 		}
 
 	}

@@ -1,41 +1,36 @@
 package org.lockspring.assumption;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.assumption.LockAssumptions.Result;
 import org.lockspring.backend.Assumption.Finding;
+import org.lockspring.core.LeaseParticipant;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.ReporterView;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
  * Receives every definition or property that is valid, but does not protect what its
- * author expects, and reacts as {@code lock.on-mistake} says. Thread-safe.
+ * author expects, and reacts as {@code lock.on-mistake} says. As a participant of a
+ * template, it also receives the mistakes that calls reveal. Thread-safe.
  *
  * @since 0.1.0
  */
-public final class LockMistakes implements AopInfrastructureBean {
+public final class LockMistakes extends ReporterView implements LeaseParticipant, AopInfrastructureBean {
 
-	private static final Log logger = LogFactory.getLog(LockMistakes.class);
-
-	/** Calls report mistakes too, and must not fill the memory or the log. */
-	private static final int MAX_REMEMBERED = 1000;
-
-	private final OnMistake reaction;
-
-	private final Map<String, Result> found = new LinkedHashMap<>();
+	private static final int MAX_LISTED = 1000;
 
 	/**
 	 * Create an instance.
 	 * @param reaction what happens to a mistake
 	 */
 	public LockMistakes(OnMistake reaction) {
-		this.reaction = reaction;
+		super(new Reporter(reaction == OnMistake.FAIL));
 	}
 
 	/**
@@ -58,13 +53,7 @@ public final class LockMistakes implements AopInfrastructureBean {
 	 * {@link OnMistake#FAIL}
 	 */
 	public void report(String subject, String problem, String remedy) {
-		String statement = subject + ": " + problem;
-		if (remember(statement, remedy, Finding.VIOLATED) && this.reaction == OnMistake.WARN) {
-			logger.warn(statement + ". " + remedy + ". (With lock.on-mistake=fail, this is an error.)");
-		}
-		if (this.reaction == OnMistake.FAIL) {
-			throw new InvalidLockDefinitionException(subject, problem, remedy);
-		}
+		Reporter.of(this).report(Risk.OF_THE_APPLICATION, subject, problem, remedy);
 	}
 
 	/**
@@ -74,15 +63,7 @@ public final class LockMistakes implements AopInfrastructureBean {
 	 * @param remedy as for {@link #report}
 	 */
 	public void suspect(String subject, String problem, String remedy) {
-		String statement = subject + ": " + problem;
-		if (remember(statement, remedy, Finding.UNCHECKED)) {
-			logger.warn(statement + ". " + remedy);
-		}
-	}
-
-	private synchronized boolean remember(String statement, String remedy, Finding finding) {
-		return this.found.size() < MAX_REMEMBERED && this.found.putIfAbsent(statement,
-				new Result("mistake", statement, finding, "", Map.of(), remedy)) == null;
+		Reporter.of(this).suspect(Risk.OF_THE_APPLICATION, subject, problem, remedy);
 	}
 
 	/**
@@ -99,8 +80,16 @@ public final class LockMistakes implements AopInfrastructureBean {
 	 * finding is unchecked.
 	 * @return the first 1000 of both kinds, in the order in which they were found
 	 */
-	public synchronized List<Result> listWithSuspected() {
-		return List.copyOf(this.found.values());
+	public List<Result> listWithSuspected() {
+		// LockAssumptions lists these itself, with their current evidence
+		return Reporter.of(this)
+			.reports()
+			.stream()
+			.filter((report) -> report.risk() != Risk.UNMET_ASSUMPTION)
+			.limit(MAX_LISTED)
+			.map((report) -> new Result("mistake", report.statement(),
+					report.certain() ? Finding.VIOLATED : Finding.UNCHECKED, "", Map.of(), report.choices()))
+			.toList();
 	}
 
 }

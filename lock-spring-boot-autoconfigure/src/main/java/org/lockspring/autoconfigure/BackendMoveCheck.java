@@ -21,14 +21,14 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.jdbc.LockTraces;
 import org.lockspring.sql.LockTables;
 
@@ -47,8 +47,7 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * @param running the search that continues in the background, if there is one
  */
 record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties, String namespace, LockTables tables,
-		Supplier<Optional<DataSource>> lockDatabase, LockMistakes mistakes,
-		AtomicReference<CompletableFuture<?>> running)
+		Supplier<Optional<DataSource>> lockDatabase, Reporter reporter, AtomicReference<CompletableFuture<?>> running)
 		implements
 			SmartInitializingSingleton,
 			DisposableBean,
@@ -152,34 +151,21 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 				logger.debug("The database does not tell where the locks have been", ex);
 				return Optional.empty();
 			});
-		if (canStopApplication() && await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
+		// The start does not wait for a warning
+		if (this.reporter.isFailing() && await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
 				&& await(found, this.properties.jdbc().timeout())) {
-			found.join().ifPresent(this::report);
+			found.join().map(this::describe).ifPresent(this.reporter::report);
 		}
 		else {
-			this.running.set(found.thenAccept((move) -> move.ifPresent(this::reportAfterStartup)));
+			this.running.set(found
+				.thenAccept((move) -> move.map(this::describe).ifPresent((late) -> this.reporter.report(late, false))));
 		}
-	}
-
-	/** The start does not wait for a warning. An application's own bean may fail too. */
-	private boolean canStopApplication() {
-		return this.properties.onMistake() == OnMistake.FAIL
-				|| !this.beanFactory.containsBean("distributedLockMistakes");
 	}
 
 	private static boolean await(CompletableFuture<?> future, Duration timeout) {
 		return future.thenApply((result) -> true)
 			.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
 			.join();
-	}
-
-	private void reportAfterStartup(Move move) {
-		try {
-			report(move);
-		}
-		catch (InvalidLockDefinitionException ex) {
-			logger.error("The database has responded too late to stop the application. " + ex.getMessage());
-		}
 	}
 
 	private Optional<Move> find(List<Search> searches, Runnable connected) {
@@ -193,8 +179,8 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 			.findFirst();
 	}
 
-	private void report(Move move) {
-		this.mistakes.report(String.join(" and ", move.current().keySet()),
+	private Report describe(Move move) {
+		return new Report(Risk.BACKEND_MOVED, true, String.join(" and ", move.current().keySet()),
 				("no backend is named, so the locks are now in '%s', but %s shows that the namespace %s had them in '%s'. "
 						+ "Instances that still use it are not excluded, and CORRECTNESS keys with tokens from there "
 						+ "fail at the call")

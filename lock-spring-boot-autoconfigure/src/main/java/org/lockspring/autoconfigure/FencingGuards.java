@@ -9,16 +9,16 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.GapListener;
-import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -28,7 +28,7 @@ import org.springframework.util.function.SingletonSupplier;
  * Every {@link FencingGuard} bean applies. If the application declares JDBC guards
  * itself, or its locks belong to transactions, it may have no table in the primary
  * database. The guard of that database is then optional: it applies where it can work,
- * and is a gap elsewhere.
+ * and is reported elsewhere.
  */
 final class FencingGuards implements AopInfrastructureBean {
 
@@ -39,7 +39,7 @@ final class FencingGuards implements AopInfrastructureBean {
 	/** Chosen late: a guard may need a transaction manager, which needs the fence. */
 	private final SingletonSupplier<List<FencingGuard>> chosen = SingletonSupplier.of(this::choose);
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
 	/** Describing the table takes a connection. */
 	private final AtomicReference<String> missingTable = new AtomicReference<>("");
@@ -49,7 +49,7 @@ final class FencingGuards implements AopInfrastructureBean {
 	FencingGuards(BeanFactory beanFactory) {
 		this.beans = beanFactory.getBeanProvider(FencingGuard.class);
 		this.implicit = SingletonSupplier.of(() -> beanFactory.getBeanProvider(Implicit.class).stream().findFirst());
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter = Reporter.of(beanFactory);
 	}
 
 	/** Create a guard for the primary database. Does not connect. */
@@ -102,9 +102,10 @@ final class FencingGuards implements AopInfrastructureBean {
 			remedy = String.valueOf(ex.getMessage());
 		}
 		// The application may write only to its other databases. A transaction in this
-		// one is a certain gap
-		this.gaps.report(new Gap(List.of("primary-database"), false, "The primary database is not fenced",
-				"a holder that has stalled can still write there", remedy));
+		// one is a certain mistake
+		this.reporter.report(new Report(Risk.UNGUARDED_DATABASE, false, "The primary database is not fenced",
+				"a holder that has stalled can still write there", remedy)
+			.named("primary-database"));
 		return Stream.empty();
 	}
 
@@ -115,12 +116,13 @@ final class FencingGuards implements AopInfrastructureBean {
 			return !isReadOnly(guard);
 		}
 		// Another guard may watch all that senders write
-		this.gaps.report(new Gap(List.of("senders"), SenderOnlyGuard.isAlone(this.beans),
+		this.reporter.report(new Report(Risk.UNCHECKED_SENDERS, SenderOnlyGuard.isAlone(this.beans),
 				"The fencing tokens of senders are not checked in the database",
 				"a sender that has lost its lock can still write",
 				this.missingTable.updateAndGet((known) -> known.isEmpty()
 						? StringUtils.capitalize(guard.describeMissingTable("nothing remembers the newest token"))
-						: known)));
+						: known))
+			.named("senders"));
 		return false;
 	}
 
@@ -132,11 +134,7 @@ final class FencingGuards implements AopInfrastructureBean {
 		if (!guard.isInReadOnlyTransaction()) {
 			return false;
 		}
-		this.gaps.report(new Gap(Gap.namesOf(TransactionSynchronizationManager.getCurrentTransactionName()), true,
-				TransactionGaps.subject(),
-				"it is read-only, so the fencing token of a lock that begins inside it is not claimed in the primary "
-						+ "database: a holder that has stalled can still change what this one reads there",
-				"Acquire the lock before that transaction begins, or remove readOnly = true"));
+		this.reporter.report(TransactionReports.readOnly());
 		return true;
 	}
 

@@ -2,7 +2,8 @@ package org.lockspring.autoconfigure;
 
 import java.util.List;
 
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.web.FencedRequestFactory;
 import org.lockspring.web.ReactiveFencedConnector;
 
@@ -18,8 +19,8 @@ import org.springframework.util.ClassUtils;
  * Reports that the hosts get no tokens. It looks at what Spring Boot gives to the
  * clients, so it does not depend on how a version of Spring Boot builds that.
  */
-record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
-		Intentions intentions) implements SmartInitializingSingleton, AopInfrastructureBean {
+record HttpClientCheck(ListableBeanFactory beans,
+		List<String> hosts) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	static final String HOSTS = "lock.fencing.http.hosts";
 
@@ -29,7 +30,7 @@ record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		if (this.hosts.isEmpty() || this.intentions.coversProperty(PropertyWords.of(HOSTS))) {
+		if (this.hosts.isEmpty() || Reporter.of(this.beans).isIntended(Risk.TOKENS_NOT_SENT, List.of(HOSTS))) {
 			return;
 		}
 		boolean blocking = hasBean(REQUEST_FACTORIES);
@@ -58,9 +59,7 @@ record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
 	}
 
 	private void report(String problem, String remedy) {
-		LockMistakes.of(this.beans)
-			.report(HOSTS, problem,
-					remedy + ". If only other clients call these hosts, add " + HOSTS + " to lock.intended.properties");
+		Reporter.of(this.beans).report(Risk.TOKENS_NOT_SENT, HOSTS, problem, remedy);
 	}
 
 	private static final class Blocking {

@@ -1,9 +1,9 @@
 package org.lockspring.autoconfigure;
 
 import org.lockspring.annotation.LockDefinitionValidator;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.internal.kafka.LateCommitCheck;
 import org.lockspring.internal.kafka.RefusedRecords;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -30,19 +30,19 @@ final class KafkaProtection implements SmartLifecycle, AopInfrastructureBean {
 
 	@Override
 	public void start() {
-		LockMistakes mistakes = LockMistakes.of(this.beans);
+		Reporter reporter = Reporter.of(this.beans);
 		this.beans.getBeansOfType(KafkaListenerEndpointRegistry.class, false, false)
 			.values()
 			.stream()
 			.flatMap((registry) -> registry.getListenerContainers().stream())
 			.filter(AbstractMessageListenerContainer.class::isInstance)
 			.forEach(
-					(container) -> RefusedRecords.keepIn((AbstractMessageListenerContainer<?, ?>) container, mistakes));
+					(container) -> RefusedRecords.keepIn((AbstractMessageListenerContainer<?, ?>) container, reporter));
 		LockDefinitionValidator definitions = this.beans.getBeanProvider(LockDefinitionValidator.class).getIfUnique();
 		if (definitions != null && !definitions.onceMethods().isEmpty()) {
 			for (ProducerFactory<?, ?> factory : this.beans.getBeansOfType(ProducerFactory.class, false, false)
 				.values()) {
-				LateCommitCheck.addTo(factory, mistakes);
+				LateCommitCheck.addTo(factory, reporter);
 			}
 		}
 		this.applied = true;

@@ -6,8 +6,9 @@ import java.util.Set;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockLeaderProperties.Participation;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.leader.Candidacy;
 import org.lockspring.leader.LeaderElection;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -58,14 +59,13 @@ record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, LockLeader
 	}
 
 	private void reportNeglected(String name, Method method) {
-		LockMistakes.of(this.beanFactory)
-			.report(describe(method),
+		Reporter.of(this.beanFactory)
+			.report(Risk.LEADER_WITHOUT_SCHEDULING, describe(method),
 					("this instance has no scheduling, but stands for leader of '%s' because of other work. While it "
 							+ "leads, no instance runs the method")
 						.formatted(name),
-					("Add @EnableScheduling, give the method an election of its own, or set lock.leader.excluded=%s. "
-							+ "If this is intended, set lock.leader.participation=always")
-						.formatted(name));
+					"Add @EnableScheduling, give the method an election of its own, or set lock.leader.excluded="
+							+ name);
 	}
 
 	private boolean isDisabled(Method method) {

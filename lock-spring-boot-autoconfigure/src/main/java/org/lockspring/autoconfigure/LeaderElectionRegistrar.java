@@ -12,9 +12,11 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.annotation.LockDefinitionValidator;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.leader.ApplicationElections;
 import org.lockspring.leader.Candidacy;
 import org.lockspring.leader.LeaderElection;
@@ -87,8 +89,8 @@ final class LeaderElectionRegistrar implements SmartInitializingSingleton, Smart
 		for (String name : this.properties.excluded()) {
 			// Instances without any election may share their properties with the others
 			if (!names.isEmpty() && !names.contains(name)) {
-				LockMistakes.of(this.beanFactory)
-					.report("lock.leader.excluded",
+				Reporter.of(this.beanFactory)
+					.report(Risk.UNKNOWN_ELECTION, "lock.leader.excluded",
 							"no election is named '%s', so the entry keeps this instance out of none".formatted(name),
 							"Write one of %s, or remove the entry".formatted(names));
 			}
@@ -104,11 +106,10 @@ final class LeaderElectionRegistrar implements SmartInitializingSingleton, Smart
 	private void reportListener(String listener, String condition, Set<String> names) {
 		String problem = names.isEmpty() ? "the application has no election"
 				: "its condition \"%s\" matches none of the elections %s".formatted(condition, names);
-		LockMistakes.of(this.beanFactory)
-			.report(listener, problem + ", so the listener is never called",
+		Reporter.of(this.beanFactory)
+			.report(Risk.LISTENER_WITHOUT_ELECTION, listener, problem + ", so the listener is never called",
 					(names.isEmpty() ? "Declare" : "Correct the name in the condition, or declare")
-							+ " a LeaderElection bean. If the election is created later, set "
-							+ "lock.leader.check-listeners=false");
+							+ " a LeaderElection bean");
 	}
 
 	/**
@@ -126,12 +127,13 @@ final class LeaderElectionRegistrar implements SmartInitializingSingleton, Smart
 	}
 
 	private void reportEarlyCall(String name) {
-		LockMistakes.of(this.beanFactory)
-			.report("Election '" + name + "'",
+		Reporter.of(this.beanFactory)
+			.report(new Report(Risk.CALL_BEFORE_ELECTION, true, "Election '" + name + "'",
 					"work of the leader was called while the beans were being created, for example by a "
 							+ "@PostConstruct method. No election runs then, so every instance skips the call",
-					"Call it from a listener of the ApplicationReadyEvent or of the LeadershipGrantedEvent. If the "
-							+ "skip is intended, call it only if LeaderElection.isRunning()");
+					"Call it from a listener of the ApplicationReadyEvent or of the LeadershipGrantedEvent, or "
+							+ "only if LeaderElection.isRunning()")
+				.named(name));
 	}
 
 	@Override

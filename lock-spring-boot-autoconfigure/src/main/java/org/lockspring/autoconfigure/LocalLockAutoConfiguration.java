@@ -1,12 +1,14 @@
 package org.lockspring.autoconfigure;
 
-import org.apache.commons.logging.LogFactory;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.memory.MemoryLockBackend;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -34,11 +36,12 @@ public final class LocalLockAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	LockBackends distributedLockLocalBackends(MemoryLockBackend memory) {
-		LogFactory.getLog(LocalLockAutoConfiguration.class)
-			.warn("lock.enabled is false: locks exist only in the memory of this process, and transactions are not "
-					+ "fenced. Other instances can run the same code at the same time. Use this only for local "
-					+ "development");
+	LockBackends distributedLockLocalBackends(MemoryLockBackend memory, BeanFactory beanFactory) {
+		Reporter.of(beanFactory)
+			.suspect(Risk.LOCKS_DISABLED, "lock.enabled is false",
+					"locks exist only in the memory of this process, and transactions are not fenced. Other instances "
+							+ "can run the same code at the same time",
+					"Use this only for local development");
 		return new LockBackends(memory, memory);
 	}
 

@@ -132,7 +132,8 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 		return candidates.isEmpty() ? null : candidates.get(0);
 	}
 
-	@Bean
+	// Applications may refer to the second name, which a release gave to another bean
+	@Bean({ "distributedLockMistakes", "distributedLockEngineMistakes" })
 	@ConditionalOnMissingBean
 	LockMistakes distributedLockMistakes(LockProperties properties) {
 		return new LockMistakes(properties.onMistake());

@@ -9,6 +9,7 @@ import org.hibernate.engine.spi.SessionImplementor;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
@@ -186,9 +187,9 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		SmartInitializingSingleton distributedLockDetachedEntityCheck(
-				ObjectProvider<LockDefinitionValidator> definitions) {
-			return () -> definitions
-				.ifAvailable((locked) -> locked.parameterTypes().forEach(DetachedEntityCheck::check));
+				ObjectProvider<LockDefinitionValidator> definitions, BeanFactory beanFactory) {
+			return () -> definitions.ifAvailable((locked) -> locked.parameterTypes()
+				.forEach((method, types) -> DetachedEntityCheck.check(method, types, LockMistakes.of(beanFactory))));
 		}
 
 		@Bean

@@ -13,8 +13,9 @@ import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
@@ -126,13 +127,14 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 					.allMatch(R2dbcFencingGuard.class::isInstance);
 		beanFactory.getBeansOfType(ReactiveTransactionManager.class).forEach((name, manager) -> {
 			if (!(manager instanceof FencedR2dbcTransactionManager)) {
-				GapListener.of(beanFactory)
-					.report(new Gap(List.of(name), alone && manager instanceof R2dbcTransactionManager,
-							methods.toString(),
+				Reporter.of(beanFactory)
+					.report(new Report(Risk.UNFENCED_REACTIVE_MANAGER,
+							alone && manager instanceof R2dbcTransactionManager, methods.toString(),
 							("these methods use locks with mode = CORRECTNESS, and the transactions of bean '%s' are "
 									+ "not fenced: a holder that has stalled can still write there")
 								.formatted(name),
-							"If it is for R2DBC, let it extend FencedR2dbcTransactionManager"));
+							"If it is for R2DBC, let it extend FencedR2dbcTransactionManager")
+						.named(name));
 			}
 		});
 	}

@@ -12,8 +12,9 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -61,15 +62,18 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 		}
 	}
 
-	/** A guess, because the methods may fence by hand. */
+	/** Not certain, because the methods may fence by hand. */
 	private void reportUnguarded(List<String> methods) {
-		GapListener gaps = GapListener.of(this.beanFactory);
-		List<String> unintended = methods.stream().filter((method) -> !gaps.isIntended(Gap.namesOf(method))).toList();
+		Reporter reporter = Reporter.of(this.beanFactory);
+		List<String> unintended = methods.stream()
+			.filter((method) -> !reporter.isIntended(Risk.NO_GUARD, Report.namesOf(method)))
+			.toList();
 		if (!unintended.isEmpty()) {
-			gaps.report(new Gap(Gap.namesOf(unintended.get(0)), false, unintended.toString(),
+			reporter.report(new Report(Risk.NO_GUARD, false, unintended.toString(),
 					"these methods use locks with mode = CORRECTNESS, but nothing checks their fencing tokens: a holder "
 							+ "that has stalled can still write",
-					"Declare a FencingGuard bean, or add a DataSource, whose transactions are then fenced"));
+					"Declare a FencingGuard bean, or add a DataSource, whose transactions are then fenced")
+				.named(unintended.get(0)));
 		}
 	}
 

@@ -11,12 +11,14 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.LockDefinitionValidator;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.NamedLockListener;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -51,21 +53,18 @@ final class ModeConflictCheck
 
 	private final ObjectProvider<LockDefinitionValidator> definitions;
 
-	private final Intentions intentions;
-
-	private final LockMistakes mistakes;
+	private final Reporter reporter;
 
 	private final boolean separate;
 
 	/** The latest request for each hash of a key, in each mode. */
 	private final AtomicReferenceArray<LockRequest> recent;
 
-	ModeConflictCheck(LockBackends backends, ObjectProvider<LockDefinitionValidator> definitions, Intentions intentions,
-			LockMistakes mistakes) {
+	ModeConflictCheck(LockBackends backends, ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
 		this.backends = backends;
 		this.definitions = definitions;
-		this.intentions = intentions;
-		this.mistakes = mistakes;
+
+		this.reporter = reporter;
 		LockBackend efficiency = backends.efficiency();
 		this.separate = efficiency != null && (backends.transactions() != null
 				|| (backends.correctness() != null && !efficiency.equals(backends.correctness())));
@@ -143,9 +142,7 @@ final class ModeConflictCheck
 	}
 
 	private void report(LockRequest efficiency, LockRequest correctness) {
-		if (Stream.of(efficiency.name(), correctness.name(), efficiency.key()).anyMatch(this.intentions::coversKey)) {
-			return;
-		}
+
 		LockBackend strict = this.backends.correctness();
 		String name = efficiency.name().isEmpty() ? correctness.name() : efficiency.name();
 		Matcher start = PREFIX.matcher(name.isEmpty() ? efficiency.key() : name);
@@ -153,15 +150,15 @@ final class ModeConflictCheck
 		// The rest of a key may be the argument of a call
 		String shown = !name.isEmpty() ? "the key " + LockRequest.describe(name)
 				: prefix.endsWith(":") ? "a key that begins with '" + prefix + "'" : "a key";
-		this.mistakes.report(efficiency.caller().isEmpty() ? "LockTemplate" : efficiency.caller(),
+		this.reporter.report(new Report(Risk.KEY_IN_TWO_STORES, true,
+				efficiency.caller().isEmpty() ? "LockTemplate" : efficiency.caller(),
 				("%s is locked for EFFICIENCY in '%s', but elsewhere for CORRECTNESS in '%s', so its holders do not "
 						+ "exclude each other")
 					.formatted(shown, Objects.requireNonNull(this.backends.efficiency()).name(),
 							(strict != null) ? strict.name() : "transaction"),
-				("Use mode = CORRECTNESS here too%s. If these are different locks, give them different keys, or add "
-						+ "'%s' to lock.intended.keys-in-both-modes")
-					.formatted(correctness.caller().isEmpty() ? "" : ", as " + correctness.caller() + " does",
-							prefix.isEmpty() ? (name.isEmpty() ? "the start of the key" : name) : prefix));
+				("Use mode = CORRECTNESS here too%s. If these are different locks, give them different keys")
+					.formatted(correctness.caller().isEmpty() ? "" : ", as " + correctness.caller() + " does"))
+			.named(prefix + "*", efficiency.name(), correctness.name(), efficiency.key()));
 	}
 
 }

@@ -4,8 +4,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
 import org.springframework.aot.AotDetector;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -24,37 +27,41 @@ final class PropertyNameCheck {
 
 	private final ConfigurableEnvironment environment;
 
-	private final Intentions intentions;
-
 	private final PropertyCorrections corrections;
 
 	/** Expensive, and only needed once a name is suspect. */
 	private final Supplier<UsedProperties> used;
 
 	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment,
-			ConfigurableListableBeanFactory beanFactory, Intentions intentions) {
-		this.known = known;
+			ConfigurableListableBeanFactory beanFactory) {
+		this.known = Stream
+			.concat(known.stream(),
+					Risk.declarable()
+						.stream()
+						.map((risk) -> new KnownProperty(ConfigurationPropertyName.of(risk.property()),
+								"java.util.List<java.lang.String>", "")))
+			.toList();
 		this.environment = environment;
-		this.intentions = intentions;
-		this.corrections = new PropertyCorrections(known);
+
+		this.corrections = new PropertyCorrections(this.known);
 		this.used = SingletonSupplier.of(() -> new UsedProperties(beanFactory, environment, known));
 	}
 
-	void check(LockMistakes mistakes) {
+	void check(Reporter reporter) {
 		// The conditions ran at build time, so the names that they read are not known
 		if (AotDetector.useGeneratedArtifacts()) {
 			return;
 		}
 		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
 			if (source instanceof IterableConfigurationPropertySource iterable) {
-				iterable.stream().toList().forEach((name) -> check(source, name, mistakes));
+				iterable.stream().toList().forEach((name) -> check(source, name, reporter));
 			}
 		}
 	}
 
-	private void check(ConfigurationPropertySource source, ConfigurationPropertyName name, LockMistakes mistakes) {
+	private void check(ConfigurationPropertySource source, ConfigurationPropertyName name, Reporter reporter) {
 		PropertyWords words = PropertyWords.of(name);
-		if (!words.letters().contains("lock") || this.intentions.coversProperty(words)
+		if (!words.letters().contains("lock")
 				|| this.known.stream().anyMatch((property) -> binds(property, source, name))) {
 			return;
 		}
@@ -66,15 +73,14 @@ final class PropertyNameCheck {
 		boolean variable = isEnvironment(source);
 		String subject = spell(name.chop(words.size()), variable);
 		if (meant.stream().anyMatch((each) -> PropertyWords.of(each.name()).equals(words))) {
-			mistakes.report(subject, "it takes one value and no list, so it is ignored",
+			reporter.report(Risk.UNKNOWN_PROPERTY, subject, "it takes one value and no list, so it is ignored",
 					"Write one value, with commas between the addresses of servers");
 		}
 		else if (!this.used.get().contains(words, variable)) {
-			mistakes.report(subject, "there is no such property, so the locks ignore it",
-					"Write %s. If the name is your application's own, add it to lock.intended.properties"
-						.formatted(meant.stream()
-							.map((each) -> spell(each.name(), variable))
-							.collect(Collectors.joining(" or "))));
+			reporter.report(Risk.UNKNOWN_PROPERTY, subject, "there is no such property, so the locks ignore it",
+					"Write " + meant.stream()
+						.map((each) -> spell(each.name(), variable))
+						.collect(Collectors.joining(" or ")));
 		}
 	}
 

@@ -9,12 +9,14 @@ import java.util.regex.Pattern;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.util.StringUtils;
 
 /** Reports values that the binder accepts, but reads differently than their author. */
-record PropertyValueCheck(Binder binder, Intentions intentions, LockMistakes mistakes) {
+record PropertyValueCheck(Binder binder, LockMistakes mistakes) {
 
 	private static final String NAMESPACE = "lock.namespace";
 
@@ -105,10 +107,7 @@ record PropertyValueCheck(Binder binder, Intentions intentions, LockMistakes mis
 	}
 
 	private void report(String name, String problem, String remedy) {
-		if (!this.intentions.coversProperty(PropertyWords.of(name))) {
-			this.mistakes.report(name, problem,
-					"%s. If it is intended, add %s to lock.intended.properties".formatted(remedy, name));
-		}
+		Reporter.of(this.mistakes).report(Risk.SUSPECT_VALUE, name, problem, remedy);
 	}
 
 	private Optional<String> text(String name) {

@@ -3,10 +3,10 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.redisson.RedissonLocks;
+import org.lockspring.internal.report.Reporter;
 import org.redisson.api.RedissonClient;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -60,7 +60,7 @@ class RedissonConfiguration implements AopInfrastructureBean {
 
 		@Bean
 		RedissonLocks distributedLockRedissonLocks(ObjectProvider<RedissonClient> clients, LockSettings settings,
-				LockRedissonProperties properties, LockMistakes mistakes, Environment environment) {
+				LockRedissonProperties properties, BeanFactory beanFactory, Environment environment) {
 			RedissonClient client = clients.getIfUnique();
 			if (client == null) {
 				throw clients.stream().findAny().isEmpty()
@@ -70,7 +70,7 @@ class RedissonConfiguration implements AopInfrastructureBean {
 								"Mark the one that old instances use for their locks as @Primary");
 			}
 			return new RedissonLocks(client, settings.namespace(), properties.namePrefix(), properties.names(),
-					mistakes, LockAutoConfiguration.threads("lock-redisson-", environment));
+					Reporter.of(beanFactory), LockAutoConfiguration.threads("lock-redisson-", environment));
 		}
 
 		@Bean

@@ -7,7 +7,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -17,14 +16,13 @@ import org.springframework.web.client.RestClient;
 
 /** Makes the HTTP clients that Spring Boot configures send fencing tokens. */
 @Configuration(proxyBeanMethods = false)
-@EnableConfigurationProperties(Intentions.class)
+
 @Import(BootSpecific.HttpClients.class)
 class TokenSendingConfiguration implements AopInfrastructureBean {
 
 	@Bean
-	HttpClientCheck distributedLockHttpClientCheck(ListableBeanFactory beanFactory, LockProperties properties,
-			Intentions intentions) {
-		return new HttpClientCheck(beanFactory, properties.fencing().http().hosts(), intentions);
+	HttpClientCheck distributedLockHttpClientCheck(ListableBeanFactory beanFactory, LockProperties properties) {
+		return new HttpClientCheck(beanFactory, properties.fencing().http().hosts());
 	}
 
 	/**

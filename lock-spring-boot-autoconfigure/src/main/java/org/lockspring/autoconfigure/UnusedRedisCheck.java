@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import org.lockspring.LockMode;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -19,8 +20,8 @@ import org.springframework.util.ClassUtils;
  * locks work there, so this only warns. It looks for beans, because other libraries put
  * clients on the class path that nobody uses.
  */
-record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory, LockProperties properties,
-		LockMistakes mistakes) implements SmartInitializingSingleton, AopInfrastructureBean {
+record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
+		LockProperties properties) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final String FACTORY = "org.springframework.data.redis.connection.RedisConnectionFactory";
 
@@ -72,11 +73,13 @@ record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory, LockPropert
 	private void report(String reason, String remedy) {
 		String efficiency = LockBackendType.property(LockMode.EFFICIENCY);
 		String correctness = LockBackendType.property(LockMode.CORRECTNESS);
-		this.mistakes.suspect(efficiency + " and " + correctness,
-				"no backend is named, and the locks are in the database ('jdbc') and not in Redis, because " + reason,
-				("To use Redis, %s; stop all instances for that change, because the two stores do not exclude each "
-						+ "other. To keep the database, set %s=jdbc and %s=jdbc")
-					.formatted(remedy, efficiency, correctness));
+		Reporter.of(this.beanFactory)
+			.suspect(Risk.UNUSED_REDIS, efficiency + " and " + correctness,
+					"no backend is named, and the locks are in the database ('jdbc') and not in Redis, because "
+							+ reason,
+					("To use Redis, %s; stop all instances for that change, because the two stores do not exclude each "
+							+ "other. To keep the database, set %s=jdbc and %s=jdbc")
+						.formatted(remedy, efficiency, correctness));
 	}
 
 }

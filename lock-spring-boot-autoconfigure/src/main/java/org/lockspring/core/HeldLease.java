@@ -78,9 +78,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	/** Whether a call has given up its minHold, so that it can be repeated at once. */
 	private volatile boolean withdrawn;
 
-	private final AtomicLong tokenUses = new AtomicLong();
-
-	private volatile boolean tokenRead;
+	private final TokenUse tokenUse;
 
 	/** Whether a resource has refused the fencing token. */
 	private volatile boolean stale;
@@ -115,6 +113,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 		this.name = name;
 		this.entry = entry;
 		this.token = token;
+		this.tokenUse = new TokenUse(engine.reporter());
 		this.thread = thread;
 		this.acquiredAt = acquiredAt;
 		this.threads = (engine.settings().onLoss() == OnLoss.INTERRUPT) ? new SectionThreads() : null;
@@ -169,8 +168,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public @Nullable FencingToken fencingToken() {
-		this.tokenRead = true;
-		useToken();
+		this.tokenUse.read();
 		return comparedToken();
 	}
 
@@ -181,22 +179,22 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public String origin() {
-		return UnusedTokens.origin(this.request);
+		return TokenUse.origin(this.request);
 	}
 
 	@Override
 	public void useToken() {
-		this.tokenUses.incrementAndGet();
+		this.tokenUse.use();
 	}
 
 	@Override
 	public boolean isTokenRead() {
-		return this.tokenRead;
+		return this.tokenUse.isRead();
 	}
 
 	@Override
 	public Runnable watchToken(String caller) {
-		return this.engine.unusedTokens().watch(this.request.withCaller(caller), this.tokenUses::get);
+		return this.tokenUse.watch(this.request.withCaller(caller));
 	}
 
 	@Override
@@ -621,9 +619,9 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	}
 
 	private void reportToken() {
-		if (this.uses.get() > 0 && mode() == LockMode.CORRECTNESS && !this.loss.isDone() && this.tokenUses.get() == 0) {
+		if (this.uses.get() > 0 && mode() == LockMode.CORRECTNESS && !this.loss.isDone() && !this.tokenUse.isUsed()) {
 			report(LeaseEvent.TOKEN_UNUSED);
-			this.engine.unusedTokens().report(this.request);
+			this.tokenUse.reportUnused(this.request);
 		}
 	}
 

@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
+import org.lockspring.internal.report.Reporter;
+
 /**
  * The parts that the callers and the leases of one template share.
  *
@@ -11,7 +13,7 @@ import java.util.stream.Stream;
  * @param losses notified of every lease that is lost
  */
 record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
-		Consumer<LockLostEvent> losses, UnusedTokens unusedTokens) {
+		Consumer<LockLostEvent> losses, Reporter reporter) {
 
 	/** Return the participants that also have an internal role. */
 	<T> Stream<T> participants(Class<T> role) {

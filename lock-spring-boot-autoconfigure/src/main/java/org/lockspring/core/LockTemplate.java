@@ -24,6 +24,7 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.core.SectionRequest.Use;
 import org.lockspring.internal.FailureListener;
 import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -93,7 +94,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		LockLines lines = new LockLines(backends, new StoredNames(settings.namespace()),
 				(name) -> new LockLine(name, rules), scheduler, renewals);
 		List<LeaseParticipant> all = List.copyOf(participants);
-		this.engine = new LockEngine(lines, scheduler, settings, all, losses, new UnusedTokens(() -> all));
+		this.engine = new LockEngine(lines, scheduler, settings, all, losses, Reporter.among(() -> all));
 		this.sections = new Sections(this.engine);
 		this.held = new HeldLocks(backends, settings);
 		this.local = this.engine.participants(LocalTransactions.class).findFirst().orElse(null);

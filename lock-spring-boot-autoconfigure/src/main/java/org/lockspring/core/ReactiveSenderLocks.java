@@ -9,6 +9,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.SenderLockException;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -86,8 +87,7 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 * @see ReactiveLeaseAccessor
 	 */
 	public boolean reachBlockingCode() {
-		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(),
-				new UnusedTokens(List::of));
+		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(), new Reporter());
 		return Boolean.TRUE.equals(Mono.fromSupplier(() -> CurrentLock.leases().contains(probe))
 			.contextWrite((context) -> ReactiveLeases.of(context).in(context, List.of(probe)))
 			.block());

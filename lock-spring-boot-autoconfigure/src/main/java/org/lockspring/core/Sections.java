@@ -149,7 +149,7 @@ final class Sections {
 		if (!this.granting && CurrentLock.leases().isEmpty()) {
 			throw LockLines.shuttingDown(request);
 		}
-		this.shared.admit(request);
+		this.shared.admit(request, this.engine.reporter());
 		this.engine.participants().forEach((participant) -> participant.acquiring(request));
 	}
 

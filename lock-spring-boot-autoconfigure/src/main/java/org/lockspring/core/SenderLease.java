@@ -15,6 +15,7 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.report.Reporter;
 
 /**
  * The lease of another process, which has sent its fencing token. Only a guard can tell
@@ -35,15 +36,11 @@ final class SenderLease implements ManagedLease, WatchedLease {
 
 	private final List<? extends LeaseParticipant> participants;
 
-	private final UnusedTokens unusedTokens;
-
-	private final AtomicLong tokenUses = new AtomicLong();
-
-	private volatile boolean tokenRead;
+	private final TokenUse tokenUse;
 
 	SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants,
-			UnusedTokens unusedTokens) {
-		this.unusedTokens = unusedTokens;
+			Reporter reporter) {
+		this.tokenUse = new TokenUse(reporter);
 		this.participants = participants;
 		this.request = LockRequest.of(key).withMode(LockMode.CORRECTNESS);
 		this.name = name;
@@ -92,29 +89,28 @@ final class SenderLease implements ManagedLease, WatchedLease {
 
 	@Override
 	public FencingToken fencingToken() {
-		this.tokenRead = true;
-		useToken();
+		this.tokenUse.read();
 		return this.token;
 	}
 
 	@Override
 	public String origin() {
-		return UnusedTokens.origin(this.request);
+		return TokenUse.origin(this.request);
 	}
 
 	@Override
 	public void useToken() {
-		this.tokenUses.incrementAndGet();
+		this.tokenUse.use();
 	}
 
 	@Override
 	public boolean isTokenRead() {
-		return this.tokenRead;
+		return this.tokenUse.isRead();
 	}
 
 	@Override
 	public Runnable watchToken(String caller) {
-		return this.unusedTokens.watch(this.request.withCaller(caller), this.tokenUses::get);
+		return this.tokenUse.watch(this.request.withCaller(caller));
 	}
 
 	@Override

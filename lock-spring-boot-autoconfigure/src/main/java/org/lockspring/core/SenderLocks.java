@@ -14,6 +14,7 @@ import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.util.Assert;
@@ -34,7 +35,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	private final StoredNames names;
 
-	private final UnusedTokens unusedTokens;
+	private final Reporter reporter;
 
 	private final Supplier<? extends List<? extends LeaseParticipant>> participants;
 
@@ -53,7 +54,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 			@Nullable Supplier<@Nullable String> currentHeader) {
 		this.names = new StoredNames(settings.namespace());
 		this.participants = participants;
-		this.unusedTokens = new UnusedTokens(participants);
+		this.reporter = Reporter.among(participants);
 		this.currentHeader = currentHeader;
 	}
 
@@ -156,7 +157,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 				.map(SenderLease.class::cast)
 				.findFirst()
 				.orElseGet(() -> new SenderLease(resource, this.names.of(resource), token, this.participants.get(),
-						this.unusedTokens));
+						this.reporter));
 		}).toList());
 	}
 

@@ -2,14 +2,14 @@ package org.lockspring.core;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 /**
  * Refuses the requests with which readers and writers would not exclude each other: on a
@@ -19,11 +19,7 @@ final class SharedKeys {
 
 	private static final int MAX_KEYS = 10_000;
 
-	private static final Log logger = LogFactory.getLog(SharedKeys.class);
-
 	private final LockBackends backends;
-
-	private final AtomicBoolean warned = new AtomicBoolean();
 
 	/** Recent keys of readers, if locks in CORRECTNESS are kept elsewhere. */
 	private final Set<String> keys = ConcurrentHashMap.newKeySet();
@@ -33,14 +29,15 @@ final class SharedKeys {
 	}
 
 	/** Check a request that is about to be sent. */
-	void admit(LockRequest request) {
+	void admit(LockRequest request, Reporter reporter) {
 		check(request, request.key());
-		if (request.shared() && hasOtherStore() && !this.warned.getAndSet(true)) {
-			logger.warn(("Lock %s is shared, but locks in CORRECTNESS are in another store, where they do not exclude "
-					+ "readers. This instance refuses such a writer, and cannot see those of other instances. Set "
-					+ "lock.efficiency.backend and lock.correctness.backend to the same store, or make sure that every "
-					+ "writer of a shared key uses EFFICIENCY")
-				.formatted(request.description()));
+		if (request.shared() && hasOtherStore()) {
+			reporter.report(new Report(Risk.READERS_IN_OTHER_STORE, false, "lock.efficiency.backend",
+					"a lock is shared, but locks in CORRECTNESS are in another store, where they do not exclude "
+							+ "readers. This instance refuses such a writer, and cannot see those of other instances",
+					"Set lock.efficiency.backend and lock.correctness.backend to the same store, or make sure that "
+							+ "every writer of a shared key uses EFFICIENCY")
+				.underLock(request.key()));
 		}
 	}
 

@@ -1,15 +1,11 @@
 package org.lockspring.core;
 
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.MistakeListener;
+import org.lockspring.internal.report.Risk;
 
 /**
  * Gives the own lock of a task its meaning, although {@link LeaseTaskDecorator} has
@@ -17,14 +13,10 @@ import org.lockspring.internal.MistakeListener;
  */
 final class TaskLocks {
 
-	private static final Log logger = LogFactory.getLog(LeaseTaskDecorator.class);
-
 	private static final String REMEDY = "Run the task on an executor without LeaseTaskDecorator, so that it waits for "
 			+ "the lock. If its submitter waits for the task, remove the task's own lock instead";
 
 	private final LockEngine engine;
-
-	private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
 	TaskLocks(LockEngine engine) {
 		this.engine = engine;
@@ -36,17 +28,15 @@ final class TaskLocks {
 		if (others == null) {
 			return;
 		}
-		String subject = request.caller().isEmpty() ? "A task of LeaseTaskDecorator" : request.caller();
+		String subject = request.caller().isEmpty() ? "LockTemplate" : request.caller();
 		String overlap = "it requests a lock that LeaseTaskDecorator has passed to its task, and runs while another "
 				+ "thread is still inside that lock";
 		if (others == Turns.Others.AWAITING) {
 			warn(subject, overlap + ". That thread waits for a future: unless it is the task's, updates can be lost");
 		}
 		else if (others == Turns.Others.OVERDUE) {
-			this.engine.participants(MistakeListener.class)
-				.findFirst()
-				.orElseGet(() -> (same, problem, remedy) -> warn(same, problem))
-				.report(subject, overlap + ", so that updates can be lost", REMEDY);
+			this.engine.reporter()
+				.report(Risk.TASK_INSIDE_LOCK, subject, overlap + ", so that updates can be lost", REMEDY);
 		}
 		// The task may have read data before its turn, and its transaction occupies the
 		// lease too
@@ -69,11 +59,8 @@ final class TaskLocks {
 		}
 	}
 
-	/** A guess never fails the call. */
 	private void warn(String subject, String problem) {
-		if (this.warned.add(subject + problem)) {
-			logger.warn(subject + ": " + problem + ". " + REMEDY);
-		}
+		this.engine.reporter().suspect(Risk.TASK_INSIDE_LOCK, subject, problem, REMEDY);
 	}
 
 }

@@ -18,8 +18,6 @@ import io.etcd.jetcd.ClientBuilder;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.kv.TxnResponse;
 import io.etcd.jetcd.lease.LeaseGrantResponse;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -30,7 +28,12 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 
 /**
  * Locks on etcd. Each lock is one key, which a transaction puts if it is absent, attached
@@ -41,11 +44,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * @since 0.1.0
  */
-public final class EtcdLockBackend implements LockBackend, AutoCloseable, AopInfrastructureBean {
-
-	private static final Log logger = LogFactory.getLog(EtcdLockBackend.class);
-
-	private static final int MAX_WARNINGS = 100;
+public final class EtcdLockBackend implements LockBackend, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
 
 	private final Client client;
 
@@ -59,8 +58,7 @@ public final class EtcdLockBackend implements LockBackend, AutoCloseable, AopInf
 	/** The names of the locks that callers of this process wait for. */
 	private final Set<String> awaited = ConcurrentHashMap.newKeySet();
 
-	/** The ttls that a warning has reported. */
-	private final Set<Duration> reported = ConcurrentHashMap.newKeySet();
+	private final Reporter reporter = new Reporter();
 
 	private final AtomicLong newestRevision = new AtomicLong();
 
@@ -97,6 +95,11 @@ public final class EtcdLockBackend implements LockBackend, AutoCloseable, AopInf
 			.keepaliveWithoutCalls(false)
 			.retryDelay(50)
 			.retryMaxDelay(500);
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -187,10 +190,12 @@ public final class EtcdLockBackend implements LockBackend, AutoCloseable, AopInf
 	}
 
 	private void warnIfRounded(String lock, Duration ttl, Duration granted) {
-		if (granted.compareTo(ttl) > 0 && this.reported.size() < MAX_WARNINGS && this.reported.add(ttl)) {
-			logger.warn(("Lock %s has a ttl of %s, which etcd rounds up to %s: a crashed holder can block others for "
-					+ "that long. This warning appears once for each ttl")
-				.formatted(lock, ttl, granted));
+		if (granted.compareTo(ttl) > 0) {
+			this.reporter.report(new Report(Risk.LONGER_TTL, false, "etcd",
+					"it rounds a ttl of %s up to %s, so a crashed holder can block others for that long".formatted(ttl,
+							granted),
+					"Use a ttl of whole seconds, and at least " + granted.toSeconds() + "s")
+				.on("This applies to lock " + lock));
 		}
 	}
 

@@ -5,6 +5,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -73,17 +74,24 @@ public enum PrivateMember {
 		}
 	}
 
-	/** Report the members that a library on the class path lacks. */
-	public static void check(GapListener gaps) {
-		for (PrivateMember each : values()) {
-			// A nested class is private too
-			String type = each.owner.replaceAll("[$].*", "");
-			if (each.isMissing() && ClassUtils.isPresent(type, PrivateMember.class.getClassLoader())) {
-				gaps.report(new Gap(Gap.namesOf(each.member), true, type,
-						"this version has no accessible '%s', so %s".formatted(each.member, each.consequence),
-						"Use an earlier version of that library, or upgrade the lock library"));
-			}
-		}
+	/** Return the members that a library on the class path lacks. */
+	public static Stream<PrivateMember> missing() {
+		return Stream.of(values())
+			.filter((each) -> each.isMissing()
+					&& ClassUtils.isPresent(each.type(), PrivateMember.class.getClassLoader()));
+	}
+
+	/** Return the top-level class, because a nested one is private too. */
+	public String type() {
+		return this.owner.replaceAll("[$].*", "");
+	}
+
+	public String member() {
+		return this.member;
+	}
+
+	public String consequence() {
+		return this.consequence;
 	}
 
 	/** Register all members for a native image. */

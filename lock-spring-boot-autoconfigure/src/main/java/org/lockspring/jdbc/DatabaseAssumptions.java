@@ -60,7 +60,7 @@ final class DatabaseAssumptions {
 								"untested on " + session
 									.withConnection((connection) -> connection.getMetaData().getDatabaseProductName()))
 						.withRisk("locks fail, or do not exclude each other",
-								"Run the contract in docs/reference/databases.md against your server"))
+								"Test the locks on it with concurrent callers before you rely on them"))
 						: Stream.empty());
 		}
 		catch (RuntimeException ex) {

@@ -16,8 +16,8 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.support.AopUtils;
@@ -57,7 +57,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 
 	private final String purpose;
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
 	private final SingletonSupplier<List<CallerContext>> contexts;
 
@@ -73,7 +73,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		this.tables = tables;
 		this.dataSource = dataSource;
 		this.purpose = purpose;
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter = Reporter.of(beanFactory);
 		setBeanFactory(beanFactory);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.declarations = SingletonSupplier.of(() -> Optional
@@ -199,8 +199,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		}
 		String unfit = describeUnfitManager(attribute, call);
 		if (unfit != null) {
-			this.gaps.report(new Gap(List.of(method), true, method,
-					this.purpose + ", but " + unfit + ", so that its calls fail", MANAGER_REMEDY));
+			this.reporter.report(Risk.UNFIT_TRANSACTION_MANAGER, method,
+					this.purpose + ", but " + unfit + ", so that its calls fail", MANAGER_REMEDY);
 		}
 	}
 

@@ -26,9 +26,10 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.dao.DataAccessException;
 
@@ -56,7 +57,7 @@ final class EntryPaths {
 
 	private final Duration timeout;
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
 	private final Map<LockAttempt, Location> locations = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -70,11 +71,11 @@ final class EntryPaths {
 				return thread;
 			});
 
-	EntryPaths(DataSource dataSource, EntryPath direct, Duration timeout, GapListener gaps) {
+	EntryPaths(DataSource dataSource, EntryPath direct, Duration timeout, Reporter reporter) {
 		this.dataSource = dataSource;
 		this.direct = direct;
 		this.timeout = timeout;
-		this.gaps = gaps;
+		this.reporter = reporter;
 	}
 
 	/** Note where an attempt is about to write. */
@@ -104,13 +105,14 @@ final class EntryPaths {
 	void verify(LockAttempt attempt, Predicate<EntryPath> exists) {
 		Location location = Objects.requireNonNull(this.locations.get(attempt));
 		if (isDue(location) ? isUnreachable(attempt, location, exists) : of(attempt) == null) {
-			this.gaps.report(new Gap(List.of("renewals"), true,
+			this.reporter.report(new Report(Risk.UNREACHABLE_ENTRY, true,
 					"The DataSource " + this.dataSource.getClass().getName(),
 					"other threads cannot reach the entries that the backend 'jdbc' writes through it, so a lock is lost "
 							+ "at its first renewal, and another instance gets in",
 					("This has happened in %s. Give the locks a DataSource bean that does not depend on the thread, marked "
 							+ "with @LockDataSource, and put the tenant into the keys. Stop all instances for that change")
-						.formatted(location)));
+						.formatted(location))
+				.named("renewals"));
 		}
 	}
 

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 import org.lockspring.LockLease;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.jdbc.ReplicaReads;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -37,7 +37,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 
 	private final Consumer<ConfigurableTransactionManager> fence;
 
-	private GapListener gaps = GapListener.logging();
+	private final Reporter reporter = new Reporter();
 
 	private BiConsumer<LockLease, Connection> reads = (lease, connection) -> {
 	};
@@ -54,7 +54,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter.join(beanFactory);
 		this.reads = new ReplicaReads(beanFactory)::check;
 	}
 
@@ -82,7 +82,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 			return !(result instanceof Statement statement) ? result
 					: proxy(method.getReturnType(),
 							new FencedStatement(statement, (Connection) proxy, args,
-									new StatementTransaction(getWrappedObject(), connection, this.fence), this.gaps,
+									new StatementTransaction(getWrappedObject(), connection, this.fence), this.reporter,
 									(lease) -> this.reads.accept(lease, connection)));
 		});
 	}

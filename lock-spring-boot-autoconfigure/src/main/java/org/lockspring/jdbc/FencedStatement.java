@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.support.AopUtils;
@@ -31,20 +31,20 @@ final class FencedStatement implements InvocationHandler {
 
 	private final StatementTransaction transaction;
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
 	private final Consumer<LockLease> readCheck;
 
 	private boolean batchWrites;
 
 	FencedStatement(Statement target, Connection connection, Object @Nullable [] creation,
-			StatementTransaction transaction, GapListener gaps, Consumer<LockLease> readCheck) {
+			StatementTransaction transaction, Reporter reporter, Consumer<LockLease> readCheck) {
 
 		this.target = target;
 		this.connection = connection;
 		this.prepared = sql(creation, "");
 		this.transaction = transaction;
-		this.gaps = gaps;
+		this.reporter = reporter;
 		this.readCheck = readCheck;
 	}
 
@@ -71,7 +71,7 @@ final class FencedStatement implements InvocationHandler {
 				return this.transaction.run(call);
 			}
 			if (!TransactionState.isFollowed()) {
-				this.gaps.report(ForeignTransactions.writesUnder(lease));
+				this.reporter.report(ForeignTransactions.writesUnder(lease));
 			}
 		}
 		else if (lease != null && this.connection.getAutoCommit()) {

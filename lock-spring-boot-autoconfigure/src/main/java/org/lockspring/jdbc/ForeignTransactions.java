@@ -3,9 +3,9 @@ package org.lockspring.jdbc;
 import java.util.List;
 
 import org.lockspring.LockLease;
-import org.lockspring.LockRequest;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TransactionReports;
 
 /** Describes a transaction that no fenced transaction manager has begun. */
 final class ForeignTransactions {
@@ -19,15 +19,17 @@ final class ForeignTransactions {
 	private ForeignTransactions() {
 	}
 
-	static Gap writesUnder(LockLease lease) {
-		List<String> names = TransactionGaps.names(lease);
-		return new Gap(names, !TransactionGaps.mayBeFencedByHand(lease), "The CORRECTNESS lock of " + names.get(0),
-				"it writes in " + PROBLEM, REMEDY);
+	static Report writesUnder(LockLease lease) {
+		List<String> names = TransactionReports.names(lease);
+		return new Report(Risk.FOREIGN_TRANSACTION, !TransactionReports.mayBeFencedByHand(lease),
+				"The CORRECTNESS lock of " + names.get(0), "it writes in " + PROBLEM, REMEDY)
+			.named(names);
 	}
 
-	static Gap surrounds(String resource) {
-		return new Gap(List.of("foreign-transactions"), true, "A CORRECTNESS lock", "it begins in " + PROBLEM,
-				"This has happened to lock " + LockRequest.describe(resource) + ". " + REMEDY);
+	static Report surrounds(String resource) {
+		return new Report(Risk.FOREIGN_TRANSACTION, true, "A CORRECTNESS lock", "it begins in " + PROBLEM, REMEDY)
+			.named("foreign-transactions")
+			.underLock(resource);
 	}
 
 }

@@ -17,9 +17,10 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
@@ -87,7 +88,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 	/** The guard for the tokens of senders, which may be this one. */
 	private final JdbcFencingGuard senders;
 
-	private GapListener gaps = GapListener.logging();
+	private final Reporter reporter;
 
 	/**
 	 * Create a guard with the {@link #DEFAULT_RETENTION}. Does not connect.
@@ -151,6 +152,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 		this.housekeeping = new Housekeeping(
 				() -> this.autoCommit.deleteOld(this.oldRows, Map.of("seconds", retention.toSeconds())));
 		this.owners = new OwnerColumn("lock_fence");
+		this.reporter = new Reporter();
 		this.senders = new JdbcFencingGuard(this);
 	}
 
@@ -164,13 +166,14 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 		this.tables = local.tables;
 		this.oldRows = local.oldRows;
 		this.owners = local.owners;
+		this.reporter = local.reporter;
 		this.senders = this;
 	}
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.gaps = GapListener.of(beanFactory);
-		this.senders.gaps = this.gaps;
+		this.reporter.join(beanFactory);
+
 	}
 
 	@Override
@@ -195,11 +198,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 		}
 		boolean connected = TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
 		if (isInReadOnlyTransaction()) {
-			throw new InvalidLockDefinitionException("Lock '" + resource + "'",
-					"it is acquired inside the read-only transaction '"
-							+ TransactionSynchronizationManager.getCurrentTransactionName()
-							+ "', which cannot claim a fencing token",
-					"Acquire the lock before that transaction begins, or remove readOnly = true");
+			throw TransactionReports.readOnly().underLock(resource).refusal();
 		}
 		if (!connected && postpone(resource, token) && !Routing.hasRoute(this.dataSource)) {
 			return;
@@ -214,7 +213,7 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 					// Only the connection of somebody else's transaction ignores
 					// auto-commit
 					if (!session.withConnection(Connection::getAutoCommit)) {
-						this.gaps.report(ForeignTransactions.surrounds(resource));
+						this.reporter.report(ForeignTransactions.surrounds(resource));
 					}
 					return claimAndCommit(table(session), resource, token);
 				});

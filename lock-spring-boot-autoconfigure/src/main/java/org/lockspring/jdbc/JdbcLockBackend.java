@@ -27,7 +27,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.TokenLimit;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
 
@@ -69,7 +69,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	 */
 	private final Map<LockAttempt, LockTable> unanswered = Collections.synchronizedMap(new WeakHashMap<>());
 
-	private GapListener gaps = GapListener.logging();
+	private final Reporter reporter = new Reporter();
 
 	/**
 	 * Create a backend that takes connections from a data source. Does not connect.
@@ -113,7 +113,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 		requirePositive("lock.jdbc.retention", retention, "7d");
 		requirePositive("lock.jdbc.timeout", timeout, "5s");
 		this.tables = new RoutedDatabases<>(dataSource, connections,
-				(target, own) -> new LockTable(target, own, timeout, tables, (gap) -> this.gaps.report(gap)));
+				(target, own) -> new LockTable(target, own, timeout, tables, this.reporter));
 		try {
 			table("Locks cannot be used");
 		}
@@ -145,7 +145,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter.join(beanFactory);
 	}
 
 	Housekeeping housekeeping() {

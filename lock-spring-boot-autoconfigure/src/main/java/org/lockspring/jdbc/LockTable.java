@@ -22,8 +22,8 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
@@ -93,10 +93,10 @@ final class LockTable {
 	 * @param connections the data source of the library's statements, for the same
 	 * database
 	 */
-	LockTable(DataSource target, DataSource connections, Duration timeout, LockTables tables, GapListener gaps) {
+	LockTable(DataSource target, DataSource connections, Duration timeout, LockTables tables, Reporter reporter) {
 		this.database = new AutoCommitDataSource(connections, timeout, tables);
 		this.direct = new EntryPath(this.database, "");
-		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout, gaps) : null;
+		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout, reporter) : null;
 		this.blocked = new BlockedRequests(timeout);
 	}
 

@@ -8,7 +8,10 @@ import java.util.stream.Stream;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Version;
 import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.assumption.OnMistake;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.core.ResolvableType;
 
 /**
@@ -22,8 +25,6 @@ import org.springframework.core.ResolvableType;
  */
 public final class DetachedEntityCheck {
 
-	private static final Log logger = LogFactory.getLog(DetachedEntityCheck.class);
-
 	private DetachedEntityCheck() {
 	}
 
@@ -34,17 +35,29 @@ public final class DetachedEntityCheck {
 	 * @param parameters the types of its parameters
 	 */
 	public static void check(String method, List<ResolvableType> parameters) {
+		check(method, parameters, new LockMistakes(OnMistake.WARN));
+	}
+
+	/**
+	 * As {@link #check(String, List)}, but reports a suspected mistake.
+	 * @param method the locked method, as the message names it
+	 * @param parameters the types of its parameters
+	 * @param mistakes receives the report
+	 */
+	public static void check(String method, List<ResolvableType> parameters, LockMistakes mistakes) {
 		parameters.stream()
 			.flatMap((type) -> Stream.of(type, type.getComponentType(), type.as(Iterable.class).getGeneric()))
 			.map((type) -> type.resolve(Object.class))
 			.filter((type) -> type.isAnnotationPresent(Entity.class) && !hasVersion(type))
 			.findFirst()
-			.ifPresent((entity) -> logger
-				.warn(("%s is locked and receives the entity %s. If that was read before the lock was acquired, and is "
-						+ "detached (in @Async methods and jobs, or with spring.jpa.open-in-view=false), saving it "
-						+ "overwrites what other callers have changed under the lock. Pass the id and read the entity "
-						+ "inside the method, or add an attribute with @Version to %2$s")
-					.formatted(method, entity.getSimpleName())));
+			.ifPresent((entity) -> Reporter.of(mistakes)
+				.suspect(Risk.ENTITY_PARAMETER, method,
+						("it is locked and receives the entity %s. If that was read before the lock was acquired, and is "
+								+ "detached (in @Async methods and jobs, or with spring.jpa.open-in-view=false), saving it "
+								+ "overwrites what other callers have changed under the lock")
+							.formatted(entity.getSimpleName()),
+						"Pass the id and read the entity inside the method, or add an attribute with @Version to "
+								+ entity.getSimpleName()));
 	}
 
 	private static boolean hasVersion(Class<?> entity) {

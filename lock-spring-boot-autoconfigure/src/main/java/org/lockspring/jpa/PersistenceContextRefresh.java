@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
@@ -26,8 +25,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.EarlyRefresh;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.PendingAdvice;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
@@ -50,8 +49,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * refreshed, unless that could lose a change of the caller: then the lock is refused. An
  * entity that cannot be compared stays as it is. If its version has changed, the lock is
  * refused. If it has no version, a {@code CORRECTNESS} lock logs one warning per type,
- * and reports an update of the entity as a gap in the protection. Under the lock, the
- * persistence context does not read from the second-level cache.
+ * and reports an update of the entity as a mistake. Under the lock, the persistence
+ * context does not read from the second-level cache.
  * <p>
  * Outside a transaction, the persistence context returns its connection to the pool
  * before the caller waits for a lock, and when it has read the entities again. Otherwise,
@@ -68,8 +67,6 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	private static final Log logger = LogFactory.getLog(PersistenceContextRefresh.class);
 
-	private final Set<String> reported = ConcurrentHashMap.newKeySet();
-
 	/** The entities that a caller had changed when it acquired a lock. */
 	private final Map<LockLease, List<Object>> changedBefore = Collections.synchronizedMap(new WeakHashMap<>());
 
@@ -83,7 +80,7 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	private final boolean refresh;
 
-	private volatile GapListener gaps = GapListener.logging();
+	private final Reporter reporter = new Reporter();
 
 	/** Create a participant for all persistence contexts of the application. */
 	public PersistenceContextRefresh() {
@@ -101,7 +98,7 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -253,13 +250,12 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	}
 
 	private ManagedEntities entities(EventSource session, LockLease lease) {
-		return new ManagedEntities(session,
-				new EntityReports(LockRequest.describe(lease.key()), lease.mode(), this.reported));
+		return new ManagedEntities(session, new EntityReports(lease.key(), lease.mode(), this.reporter));
 	}
 
 	private UnverifiedEntities watch(EventSource session) {
 		return Objects.requireNonNull(this.unverified.computeIfAbsent(session, (absent) -> {
-			UnverifiedEntities entities = new UnverifiedEntities(session, this.gaps);
+			UnverifiedEntities entities = new UnverifiedEntities(session, this.reporter);
 			session.getEventListenerManager().addListener(entities);
 			return new WeakReference<>(entities);
 		}).get());

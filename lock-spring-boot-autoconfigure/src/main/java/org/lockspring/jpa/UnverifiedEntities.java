@@ -8,8 +8,9 @@ import org.hibernate.event.spi.EventSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
-import org.lockspring.internal.GapListener;
-import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TransactionReports;
 
 /**
  * The entities of one session that a {@code CORRECTNESS} lock has left alone, and that
@@ -21,11 +22,11 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	private final EventSource session;
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
-	UnverifiedEntities(EventSource session, GapListener gaps) {
+	UnverifiedEntities(EventSource session, Reporter reporter) {
 		this.session = session;
-		this.gaps = gaps;
+		this.reporter = reporter;
 	}
 
 	/** Watch an entity until it is written or read again. */
@@ -61,7 +62,7 @@ final class UnverifiedEntities implements SessionEventListener {
 				.findFirst()
 				.orElse(watch.changedUnderLock() ? watch.lease() : null);
 			if (lease != null && isChanged(entity, watch)) {
-				this.gaps.report(TransactionGaps.of(lease, true,
+				this.reporter.report(TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, lease,
 						("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
 								+ "change of another caller")
 							.formatted(watch.entry().getEntityName()),

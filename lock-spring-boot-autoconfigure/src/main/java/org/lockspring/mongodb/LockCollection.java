@@ -20,13 +20,14 @@ import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.Indexes;
 import com.mongodb.client.model.ReturnDocument;
 import com.mongodb.client.model.UpdateOptions;
-import org.apache.commons.logging.LogFactory;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import static org.lockspring.mongodb.Expressions.call;
 import static org.lockspring.mongodb.Expressions.literal;
@@ -81,7 +82,7 @@ final class LockCollection {
 	}
 
 	/** Check the collection, and create it with its TTL index. */
-	void prepare() {
+	void prepare(Reporter reporter) {
 		List<Document> indexes = this.documents.listIndexes().into(new ArrayList<>());
 		// The index of the ids has the collation of the collection
 		if (indexes.stream().anyMatch((index) -> "_id_".equals(index.get("name")) && index.containsKey("collation"))) {
@@ -90,20 +91,20 @@ final class LockCollection {
 					"Stop all instances, and drop the collection. The library creates it again");
 		}
 		if (indexes.stream().noneMatch((index) -> index.get("key", Document.class).containsKey("deleteAt"))) {
-			createIndex();
+			createIndex(reporter);
 		}
 	}
 
-	private void createIndex() {
+	private void createIndex(Reporter reporter) {
 		try {
 			this.documents.createIndex(Indexes.ascending("deleteAt"),
 					new IndexOptions().expireAfter(0L, TimeUnit.SECONDS));
 		}
 		catch (MongoException ex) {
-			LogFactory.getLog(LockCollection.class)
-				.warn(("The TTL index of %s could not be created: %s. Locks work, but their documents are never "
-						+ "deleted. Run: %s")
-					.formatted(this.documents.getNamespace(), ex.getMessage(), CREATE_INDEX));
+			reporter.suspect(Risk.MISSING_TTL_INDEX, this.documents.getNamespace().toString(),
+					"its TTL index could not be created (%s). Locks work, but their documents are never deleted"
+						.formatted(ex.getMessage()),
+					"Run: " + CREATE_INDEX);
 		}
 	}
 

@@ -9,18 +9,21 @@ import com.mongodb.MongoCommandException;
 import com.mongodb.MongoException;
 import com.mongodb.MongoExecutionTimeoutException;
 import com.mongodb.client.MongoDatabase;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.bson.Document;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.transaction.TransactionConflictException;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.MongoDatabaseUtils;
@@ -42,9 +45,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * @since 0.1.0
  */
-public final class MongoFencingGuard implements FencingGuard, AopInfrastructureBean {
-
-	private static final Log logger = LogFactory.getLog(MongoFencingGuard.class);
+public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final int UNAUTHORIZED = 13;
 
@@ -55,6 +56,8 @@ public final class MongoFencingGuard implements FencingGuard, AopInfrastructureB
 	private final Duration claimTimeout;
 
 	private final Duration retention;
+
+	private final Reporter reporter = new Reporter();
 
 	/** The names of the prepared databases. A factory may have one for each tenant. */
 	private final Set<String> prepared = ConcurrentHashMap.newKeySet();
@@ -121,10 +124,15 @@ public final class MongoFencingGuard implements FencingGuard, AopInfrastructureB
 			if (ex.getCode() != UNAUTHORIZED) {
 				throw ex;
 			}
-			logger.warn(("The MongoDB user may not create an index in database '%s', so old fencing tokens may never "
-					+ "be deleted. Unless the index exists, run: %s")
-				.formatted(database.getName(), FenceCollection.CREATE_INDEX));
+			this.reporter.suspect(Risk.MISSING_TTL_INDEX, database.getName() + "." + FenceCollection.NAME,
+					"the MongoDB user may not create an index, so old fencing tokens may never be deleted",
+					"Unless the index exists, run: " + FenceCollection.CREATE_INDEX);
 		}
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	/**
@@ -139,10 +147,7 @@ public final class MongoFencingGuard implements FencingGuard, AopInfrastructureB
 	@Override
 	public void claim(String resource, FencingToken token) {
 		if (isInTransaction() && TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-			throw new InvalidLockDefinitionException("Lock '" + resource + "'",
-					"it is acquired inside the read-only transaction '%s', which cannot claim a fencing token"
-						.formatted(TransactionSynchronizationManager.getCurrentTransactionName()),
-					"Acquire the lock before that transaction begins, or remove readOnly = true");
+			throw TransactionReports.readOnly().underLock(resource).refusal();
 		}
 		claim(currentDatabase(), resource, token);
 	}

@@ -24,9 +24,12 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.TokenLimit;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 
@@ -42,13 +45,15 @@ import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
  *
  * @since 0.1.0
  */
-public final class MongoLockBackend implements LockBackend, AopInfrastructureBean {
+public final class MongoLockBackend implements LockBackend, BeanFactoryAware, AopInfrastructureBean {
 
 	private final MongoDatabaseFactory factory;
 
 	private final Duration retention;
 
 	private final Duration timeout;
+
+	private final Reporter reporter = new Reporter();
 
 	/** The prepared databases, by name. A factory may have one for each tenant. */
 	private final Map<String, Deployment> prepared = new ConcurrentHashMap<>();
@@ -77,6 +82,11 @@ public final class MongoLockBackend implements LockBackend, AopInfrastructureBea
 		this.factory = factory;
 		this.retention = retention;
 		this.timeout = timeout;
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -127,7 +137,7 @@ public final class MongoLockBackend implements LockBackend, AopInfrastructureBea
 		Deployment deployment = this.prepared.get(collection.databaseName());
 		if (deployment == null) {
 			deployment = collection.deployment();
-			collection.prepare();
+			collection.prepare(this.reporter);
 			this.prepared.put(collection.databaseName(), deployment);
 		}
 		return deployment;

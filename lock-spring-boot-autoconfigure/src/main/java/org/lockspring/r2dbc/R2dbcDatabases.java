@@ -45,7 +45,7 @@ final class R2dbcDatabases {
 				"The R2DBC database '" + connection.getMetadata().getDatabaseProductName() + "'",
 				"its dialect cannot fence reactive transactions, so no lock with mode = CORRECTNESS is granted",
 				"If no lock protects data in it, set lock.fencing.r2dbc.enabled=false. Otherwise, write that data "
-						+ "through JDBC, or move it to a database that docs/reference/fencing.md lists for R2DBC"));
+						+ "through JDBC, or move it to PostgreSQL, MySQL or MariaDB"));
 		return new R2dbcSession(connection, syntax.database(), syntax.markers());
 	}
 

@@ -7,12 +7,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockBackend.Subscription;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -53,7 +55,7 @@ final class ReleaseChannels {
 
 	private final Container container = new Container();
 
-	private final AtomicBoolean warned = new AtomicBoolean();
+	private final Reporter reporter = new Reporter();
 
 	private volatile boolean canPublish = true;
 
@@ -78,6 +80,10 @@ final class ReleaseChannels {
 		this.container.start();
 	}
 
+	Reporter reporter() {
+		return this.reporter;
+	}
+
 	String address() {
 		return this.address;
 	}
@@ -98,7 +104,7 @@ final class ReleaseChannels {
 	void published(long answer, String channel) {
 		if (answer == LockScript.NOT_PUBLISHED) {
 			this.canPublish = false;
-			warnOnce("PUBLISH", channel);
+			reportRefusal("PUBLISH", channel);
 		}
 	}
 
@@ -173,17 +179,17 @@ final class ReleaseChannels {
 	private void checkRefused(Throwable failure) {
 		if (RedisFailure.NO_PERMISSION.isIn(failure) || RedisFailure.NO_SUBSCRIBE.isIn(failure)) {
 			this.canSubscribe = false;
-			warnOnce("SUBSCRIBE", String.join(" ", this.channels.keySet()));
+			reportRefusal("SUBSCRIBE", String.join(" ", this.channels.keySet()));
 		}
 	}
 
-	private void warnOnce(String command, String channel) {
-		if (this.warned.compareAndSet(false, true)) {
-			logger.warn(("Redis at %s refused %s on channel '%s': callers that wait for a lock are not notified of its "
-					+ "release and ask Redis at intervals instead. Allow the Redis user PUBLISH, SUBSCRIBE and "
-					+ "UNSUBSCRIBE on the channels of lock.namespace, and do not disable these commands")
-				.formatted(this.address, command, channel));
-		}
+	private void reportRefusal(String command, String channel) {
+		this.reporter.report(new Report(Risk.REFUSED_PUB_SUB, false, "Redis at " + this.address,
+				"callers that wait for a lock are not notified of its release and ask Redis at intervals instead",
+				"Allow the Redis user PUBLISH, SUBSCRIBE and UNSUBSCRIBE on the channels of lock.namespace, and do not "
+						+ "disable these commands")
+			.named("redis")
+			.on("It has refused %s on channel '%s'".formatted(command, channel)));
 	}
 
 	boolean isConnected() {

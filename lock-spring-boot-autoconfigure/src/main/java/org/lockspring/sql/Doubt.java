@@ -1,13 +1,12 @@
 package org.lockspring.sql;
 
-import java.util.List;
-
-import org.lockspring.internal.Gap;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Risk;
 
 /**
  * A reason why a server may not behave as its dialect expects.
  *
- * @param name accepts it in {@code lock.intended.unprotected}
+ * @param name declares it as intended
  * @param problem what differs and its consequence, without the last period
  * @param remedy one or more sentences without the last period
  */
@@ -22,8 +21,9 @@ record Doubt(String name, String problem, String remedy) {
 	/**
 	 * Only the operator knows whether it matters, as with a cluster that has one writer.
 	 */
-	Gap asGuess() {
-		return new Gap(List.of(this.name), false, "The database of the locks", this.problem, this.remedy);
+	Report report() {
+		return new Report(Risk.UNKNOWN_SERVER, false, "The database of the locks", this.problem, this.remedy)
+			.named(this.name);
 	}
 
 }

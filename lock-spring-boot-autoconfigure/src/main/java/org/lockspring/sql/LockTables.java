@@ -10,8 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.Gap;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
@@ -40,7 +39,7 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 
 	private final Set<String> created = ConcurrentHashMap.newKeySet();
 
-	private volatile GapListener gaps = GapListener.logging();
+	private final Reporter reporter = new Reporter();
 
 	/**
 	 * Create the names.
@@ -59,11 +58,11 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter.join(beanFactory);
 	}
 
-	void report(Gap gap) {
-		this.gaps.report(gap);
+	Reporter reporter() {
+		return this.reporter;
 	}
 
 	private static String identifier(String property, String value, int length, String example) {
@@ -132,7 +131,7 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 					"the library has dialects only for PostgreSQL, MySQL, MariaDB, H2, Oracle and SQL Server",
 					"If no lock protects data in it, set lock.fencing.jdbc.enabled=false, and keep the locks in "
 							+ "another backend. Otherwise, declare a SqlDialect bean, such as SqlDialect.standard(\""
-							+ product + "\"), and test it as docs/reference/databases.md describes"));
+							+ product + "\"), and test the locks with concurrent callers"));
 	}
 
 }

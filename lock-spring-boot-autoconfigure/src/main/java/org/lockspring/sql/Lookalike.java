@@ -30,7 +30,7 @@ enum Lookalike {
 			"group_replication_single_primary_mode=off|extension=(bdr|spock|pgactive)\\b", Lookalike.LOCAL_LOCKS,
 			Lookalike.ONE_NODE);
 
-	static final String CONTRACT = "Run the contract in docs/reference/databases.md against your server";
+	static final String CONTRACT = "Test the locks on it with concurrent callers before you rely on them";
 
 	private static final String UNTESTED = "has its own row locks and snapshots, on which the library has never run";
 

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.GapListener;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.core.NestedExceptionUtils;
 
@@ -19,14 +19,14 @@ final class ServerCheck {
 
 	private final String version;
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
 	private final Map<String, Integer> attempts = new ConcurrentHashMap<>();
 
-	ServerCheck(SqlDialect dialect, String version, GapListener gaps) {
+	ServerCheck(SqlDialect dialect, String version, Reporter reporter) {
 		this.dialect = dialect;
 		this.version = version;
-		this.gaps = gaps;
+		this.reporter = reporter;
 	}
 
 	void run(String url, @Nullable SqlSession session) {
@@ -48,7 +48,7 @@ final class ServerCheck {
 						Lookalike.CONTRACT));
 			}
 		}
-		doubts.forEach((doubt) -> this.gaps.report(doubt.asGuess()));
+		doubts.forEach((doubt) -> this.reporter.report(doubt.report()));
 	}
 
 }

@@ -39,7 +39,7 @@ public final class SqlDatabase {
 	private final ServerCheck check;
 
 	SqlDatabase(SqlDialect dialect, String version, LockTables tables) {
-		this.check = new ServerCheck(dialect, version, tables::report);
+		this.check = new ServerCheck(dialect, version, tables.reporter());
 		this.dialect = dialect;
 		this.tables = tables;
 	}

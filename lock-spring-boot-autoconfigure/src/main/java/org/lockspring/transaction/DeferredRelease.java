@@ -4,21 +4,23 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.OccupiedLease;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -32,19 +34,23 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * @since 0.1.0
  */
-public final class DeferredRelease implements LeaseParticipant, TransactionExecutionListener, AopInfrastructureBean {
-
-	private static final Log logger = LogFactory.getLog(DeferredRelease.class);
+public final class DeferredRelease
+		implements LeaseParticipant, TransactionExecutionListener, BeanFactoryAware, AopInfrastructureBean {
 
 	private final Map<ManagedLease, Users> leases = new ConcurrentHashMap<>();
 
 	/** The same transactions by their thread, and then by the key of the lease. */
 	private final Map<Thread, Map<String, List<TransactionLease>>> threads = new ConcurrentHashMap<>();
 
-	private final Set<String> reported = ConcurrentHashMap.newKeySet();
+	private final Reporter reporter = new Reporter();
 
 	/** Create a participant that no transaction uses yet. */
 	public DeferredRelease() {
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -69,14 +75,14 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 		if (users == null) {
 			return false;
 		}
-		TransactionLease found = users.transactions().get(0);
-		if (this.reported.add(found.transaction)) {
-			logger.warn(("Lock %s ends inside the open transaction '%s' and is kept until that completes. "
-					+ "Callers that wait for a lock inside a transaction also occupy their connections: they can use up "
-					+ "the connection pool, so that the holder of the lock finds no connection. Acquire the lock outside "
-					+ "the transaction")
-				.formatted(LockRequest.describe(lease.key()), found.transaction));
-		}
+		String transaction = users.transactions().get(0).transaction;
+		this.reporter.report(new Report(Risk.LOCK_INSIDE_TRANSACTION, false, TransactionReports.subject(transaction),
+				"a lock ends inside the open transaction, and is kept until that completes. Callers that wait for it "
+						+ "also occupy their connections: they can use up the connection pool, so that the holder of the "
+						+ "lock finds no connection",
+				"Acquire the lock outside the transaction")
+			.named(transaction)
+			.underLock(lease.key()));
 		return true;
 	}
 
@@ -165,8 +171,7 @@ public final class DeferredRelease implements LeaseParticipant, TransactionExecu
 
 		private final Thread thread = Thread.currentThread();
 
-		private final String transaction = String
-			.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
+		private final @Nullable String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
 
 		private final Runnable vacate;
 

@@ -32,10 +32,10 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.SoleTransaction;
 import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -92,7 +92,9 @@ public final class TransactionFence
 	/** The time by which all guards had committed the claim of an acquisition. */
 	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
-	private UnfencedTransactions unfenced = new UnfencedTransactions(GapListener.logging());
+	private final Reporter reporter = new Reporter();
+
+	private final UnfencedTransactions unfenced = new UnfencedTransactions(this.reporter);
 
 	/**
 	 * Create a fence that never leaves the first claim to the transaction.
@@ -125,7 +127,7 @@ public final class TransactionFence
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.unfenced = new UnfencedTransactions(GapListener.of(beanFactory));
+		this.reporter.join(beanFactory);
 	}
 
 	/**
@@ -286,8 +288,8 @@ public final class TransactionFence
 		FencingTokenRegressionException regression = new FencingTokenRegressionException(refusal.getResource(),
 				refusal.getPresented(), refusal.getNewest(),
 				"the store of the locks confirms that nobody has acquired the lock since, so it has lost its counter. "
-						+ "lock.fencing.heal=true raises the counter. docs/reference/fencing.md describes what to do with "
-						+ "a store whose tokens cannot be raised");
+						+ "lock.fencing.heal=true raises the counter. With etcd or ZooKeeper, stop all instances, and "
+						+ "delete the store's tokens at the guard: in a database, from the table lock_fence");
 		regression.addSuppressed(refusal);
 		return regression;
 	}

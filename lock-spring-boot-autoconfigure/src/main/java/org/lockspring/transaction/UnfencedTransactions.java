@@ -5,15 +5,16 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.TrackedLease;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.GapListener;
-import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.transaction.support.ResourceHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Reports the writing transactions that a CORRECTNESS lock does not protect. */
-record UnfencedTransactions(GapListener gaps) {
+record UnfencedTransactions(Reporter reporter) {
 
 	/**
 	 * Follow a transaction that has begun under a lock of the 'transaction' backend. The
@@ -24,8 +25,8 @@ record UnfencedTransactions(GapListener gaps) {
 			if (lease instanceof TrackedLease tracked && !(lease instanceof ManagedLease)
 					&& lease.mode() == LockMode.CORRECTNESS) {
 				TransactionState.writesUnder(tracked, false);
-				// A guess, because an audit log is harmless
-				this.gaps.report(TransactionGaps.of(lease, false,
+				// Not certain, because an audit log is harmless
+				this.reporter.report(TransactionReports.of(Risk.SEPARATE_TRANSACTION, false, lease,
 						"it is separate from the one that holds the lock, for example because of REQUIRES_NEW. If the "
 								+ "lock's connection breaks, it still commits, and can overwrite the work of the next holder",
 						"Write in the lock's transaction, or set lock.correctness.backend to another backend than "
@@ -41,7 +42,7 @@ record UnfencedTransactions(GapListener gaps) {
 	void unguarded(ManagedLease lease, FencedLease fenced, boolean hasGuards) {
 		if (hasGuards && TransactionSynchronizationManager.isSynchronizationActive()) {
 			// Only the end shows whether its code has read the token
-			fenced.checkAtCommit(() -> report(lease, hasResource() && !TransactionGaps.mayBeFencedByHand(lease)));
+			fenced.checkAtCommit(() -> report(lease, hasResource() && !TransactionReports.mayBeFencedByHand(lease)));
 		}
 		else {
 			report(lease, false);
@@ -57,7 +58,7 @@ record UnfencedTransactions(GapListener gaps) {
 	}
 
 	private void report(ManagedLease lease, boolean certain) {
-		this.gaps.report(TransactionGaps.of(lease, certain,
+		this.reporter.report(TransactionReports.of(Risk.UNGUARDED_TRANSACTION, certain, lease,
 				"no fencing guard watches its data, so a holder that has stalled can still write there",
 				"Declare a JdbcFencingGuard bean for its data source, or name that in lock.fencing.jdbc.data-source, and "
 						+ "create the guard's table. For MongoDB, set lock.fencing.mongodb.enabled=true. In place of JTA, use "

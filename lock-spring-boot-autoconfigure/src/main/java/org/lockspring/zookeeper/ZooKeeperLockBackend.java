@@ -23,7 +23,12 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.util.function.ThrowingFunction;
 
 /**
@@ -34,7 +39,7 @@ import org.springframework.util.function.ThrowingFunction;
  *
  * @since 0.1.0
  */
-public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, AopInfrastructureBean {
+public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(ZooKeeperLockBackend.class);
 
@@ -46,7 +51,9 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 
 	private final ZooKeeperWatches watches = new ZooKeeperWatches();
 
-	/** The ttls that a warning has reported. */
+	private final Reporter reporter = new Reporter();
+
+	/** The ttls that are shorter than the session time-out. */
 	private final Set<Duration> reported = ConcurrentHashMap.newKeySet();
 
 	private final AtomicLong newestTransaction = new AtomicLong();
@@ -65,6 +72,11 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 	public ZooKeeperLockBackend(CuratorFramework client, Duration timeout) {
 		this.client = client;
 		this.connection = new ZooKeeperConnection(client, timeout);
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -176,10 +188,11 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, A
 	private void warnIfShort(String lock, Duration ttl, ZooKeeperSession session) {
 		Duration timeout = session.sessionTimeout();
 		if (timeout.compareTo(ttl) > 0 && this.reported.size() < MAX_WARNINGS && this.reported.add(ttl)) {
-			logger
-				.warn(("Lock %s has a ttl of %s, but if this process crashes, ZooKeeper keeps the lock for the session "
-						+ "time-out of %s (lock.zookeeper.session-timeout). This warning appears once for each ttl")
-					.formatted(lock, ttl, timeout));
+			this.reporter.report(new Report(Risk.LONGER_TTL, false, "zookeeper",
+					"if this process crashes, a lock with a ttl of %s stays for the session time-out of %s"
+						.formatted(ttl, timeout),
+					"Raise the ttl, or lower lock.zookeeper.session-timeout")
+				.on("This applies to lock " + lock));
 		}
 	}
 

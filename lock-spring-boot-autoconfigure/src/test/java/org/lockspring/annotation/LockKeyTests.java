@@ -15,8 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
+import org.lockspring.internal.report.Reporter;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.util.ReflectionUtils;
 
@@ -241,7 +240,7 @@ class LockKeyTests {
 			""")
 	void expressionThatAlwaysFailsIsRefusedWithTheFix(String key, String problem, String remedy) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
-			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new LockMistakes(OnMistake.WARN),
+			.isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new Reporter(),
 					new DefaultListableBeanFactory()))
 			.satisfies((ex) -> assertThat(ex.getProblem()).contains(problem))
 			.satisfies((ex) -> assertThat(ex.getRemedy()).contains(remedy));
@@ -254,8 +253,8 @@ class LockKeyTests {
 			"#uuid + ':' + #n", "-#n", "'a' + #n * 2", "#maybe?.anything", "#names.length", "#root.targetClass.name",
 			"T(java.time.DayOfWeek).MONDAY", "#name.bytes.length", "#name == 'a' ? 1 - #n : 2" })
 	void expressionThatMayWorkIsAccepted(String key) {
-		assertThatNoException().isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"),
-				new LockMistakes(OnMistake.WARN), new DefaultListableBeanFactory()));
+		assertThatNoException().isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new Reporter(),
+				new DefaultListableBeanFactory()));
 	}
 
 	@ParameterizedTest
@@ -274,8 +273,7 @@ class LockKeyTests {
 	}
 
 	private static LockKeyExpression parse(String key) {
-		return LockKeyExpression.parse(key, METHOD, method("call"), new LockMistakes(OnMistake.WARN),
-				new DefaultListableBeanFactory());
+		return LockKeyExpression.parse(key, METHOD, method("call"), new Reporter(), new DefaultListableBeanFactory());
 	}
 
 	private static Method method(String name) {

@@ -101,7 +101,8 @@ class LockOrderTests {
 			context.getBean(Stock.class).take("7");
 			assertThat(context.getBean(RecordingBackend.class).events).containsExactly("acquired 7", "begun",
 					"committed", "released 7");
-			assertThat(Locks.warnings(output)).singleElement()
+			assertThat(output.getOut().lines().filter((line) -> line.contains("Locks are still outside")))
+				.singleElement()
 				.asString()
 				.contains(String.valueOf(Ordered.HIGHEST_PRECEDENCE))
 				.contains(String.valueOf(DistributedLockBeanPostProcessor.DEFAULT_ORDER));
@@ -116,7 +117,8 @@ class LockOrderTests {
 				context.getBean(Stock.class).take("7");
 				assertThat(context.getBean(RecordingBackend.class).events).containsExactly("acquired 7", "begun",
 						"committed", "released 7");
-				assertThat(Locks.warnings(output)).hasSize(1);
+				assertThat(output).containsOnlyOnce("Locks are still outside");
+				assertThat(Locks.warnings(output)).isEmpty();
 			});
 	}
 

@@ -39,8 +39,7 @@ class SelfInvocationTests {
 				.asString()
 				.contains("SelfInvocationTests.Steps#step()",
 						"org.lockspring.annotation.SelfInvocationTests$Template.run(SelfInvocationTests.java:",
-						"another bean", "LockTemplate", "lock.annotation.mode=aspectj",
-						"lock.annotation.self-invocation=ignore"));
+						"another bean", "LockTemplate", "lock.annotation.mode=aspectj", "lock.intended.call-on-this"));
 	}
 
 	@Test

@@ -30,7 +30,7 @@ class JpaProviderCheckTests {
 	void otherProviderIsReportedWithTheRemedy(CapturedOutput output) {
 		start(new EclipseLinkJpaVendorAdapter());
 		assertThat(output).containsOnlyOnce(WARNING)
-			.contains("'entities'", "org.eclipse.persistence", "sharedCache.mode=NONE", "lock.jpa.refresh=false");
+			.contains("'entities'", "org.eclipse.persistence", "sharedCache.mode=NONE", "lock.intended.jpa-provider");
 	}
 
 	@Test

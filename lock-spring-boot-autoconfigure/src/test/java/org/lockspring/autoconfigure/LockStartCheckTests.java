@@ -13,6 +13,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.backend.Assumption;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.RedisServer;
@@ -135,16 +136,19 @@ class LockStartCheckTests {
 				.withBean(Efficient.class)
 				.run((context) -> {
 					context.publishEvent(ready(context));
-					await().until(() -> output.getOut().contains("BROKEN"));
+					await().until(() -> output.getOut().contains("does not hold"));
 					assertThat(warnings(output)).hasSize(1);
 					assertThat(output.getOut()).containsOnlyOnce("allkeys-lru")
-						.containsOnlyOnce("Locks rest on assumptions that do not hold")
+
 						.doesNotContain("holds    ", "unknown  ", "appendonly")
-						.contains("BROKEN   redis: Redis does not evict lock entries",
-								"fix: redis-cli CONFIG SET maxmemory-policy noeviction");
+						.contains("redis: the assumption \"Redis does not evict lock entries\" does not hold",
+								"Fix: redis-cli CONFIG SET maxmemory-policy noeviction");
 					cache.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
 					await().until(() -> output.getOut().contains("holds    redis: Redis does not evict lock entries"));
 					assertThat(warnings(output)).hasSize(1);
+
+					cache.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+					await().until(() -> warnings(output).size() == 2);
 				});
 		}
 	}
@@ -159,6 +163,13 @@ class LockStartCheckTests {
 			assertThat(analysis.getDescription()).contains("appendonly is no", "redis-cli CONFIG SET appendonly yes");
 			assertThat(analysis.getAction()).contains("'warn'");
 		});
+		strict.withBean(Correct.class)
+			.withPropertyValues("lock.intended.unmet-assumption=Redis does not restart*,The fence counters*")
+			.run((context) -> {
+				assertThat(context.getBean(LockAssumptions.class).unmet()).isEmpty();
+				assertThat(context.getBean(LockAssumptions.class).latest())
+					.anyMatch((result) -> result.finding() == Assumption.Finding.VIOLATED);
+			});
 	}
 
 	@Test
@@ -217,7 +228,7 @@ class LockStartCheckTests {
 					assertThat(checkedTwice(context).unmet()).extracting(LockAssumptions.Result::evidence)
 						.containsExactly("appendonly is no");
 					assertThat(warnings(output)).hasSize(1);
-					assertThat(output.getOut()).contains("fix: redis-cli CONFIG SET appendonly yes");
+					assertThat(output.getOut()).contains("Fix: redis-cli CONFIG SET appendonly yes");
 				});
 		}
 	}

@@ -44,7 +44,7 @@ class ModeConflictTests {
 			assertThat(ReportedMistakes.of(context)).singleElement()
 				.asString()
 				.contains("Orders#cancel: the key 'order:{orderId}'", "in 'memory'", "in '" + backend + "'",
-						"Orders#ship does", "add 'order:' to");
+						"Orders#ship does", "add 'order:*' to");
 			context.getBean(Orders.class).ship(1);
 			context.getBean(Orders.class).cancel(1);
 			assertThat(ReportedMistakes.of(context)).hasSize(1);

@@ -253,7 +253,7 @@ class OpenInViewTests {
 			TransactionSynchronizationManager.unbindResource(this.factory);
 			TransactionSynchronizationManager.unbindResource(anotherDatabase);
 		}
-		assertThat(output.getOut()).doesNotContainPattern("no transaction has written the \\S+Customer");
+		assertThat(output.getOut()).doesNotContainPattern("Customer: a lock ends");
 	}
 
 	@Test

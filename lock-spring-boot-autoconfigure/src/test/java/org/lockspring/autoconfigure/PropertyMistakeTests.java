@@ -14,6 +14,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 
 import org.springframework.aot.AotDetector;
@@ -139,9 +140,7 @@ class PropertyMistakeTests {
 		environment.getPropertySources()
 			.addFirst(new SystemEnvironmentPropertySource("all-systemEnvironment", variables));
 		LockMistakes mistakes = new LockMistakes(OnMistake.WARN);
-		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory(),
-				new Intentions(List.of(), List.of(), List.of()))
-			.check(mistakes);
+		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory()).check(Reporter.of(mistakes));
 		assertThat(mistakes.list()).isEmpty();
 	}
 

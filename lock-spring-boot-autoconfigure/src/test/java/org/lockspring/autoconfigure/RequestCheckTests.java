@@ -38,9 +38,7 @@ class RequestCheckTests {
 	void etcdWarnsOfAFractionOfASecondOncePerTtlBeforeAnyUse(CapturedOutput output) {
 		this.onEtcd.withBean(Fraction.class).run((context) -> {
 			assertThat(context).hasNotFailed();
-			assertThat(warnings(output)).singleElement()
-				.asString()
-				.contains("Fraction#", "PT1.5S", "rounds up to PT2S");
+			assertThat(warnings(output)).singleElement().asString().contains("Fraction#", "PT1.5S", "up to PT2S");
 		});
 	}
 

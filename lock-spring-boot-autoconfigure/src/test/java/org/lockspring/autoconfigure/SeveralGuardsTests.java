@@ -88,7 +88,7 @@ class SeveralGuardsTests {
 						.queryForObject("SELECT COUNT(*) FROM lock_fence", Integer.class));
 				reading
 					.executeWithoutResult((status) -> assertThat(List.of(claims.get(), claims.get())).containsOnly(0));
-				assertThat(output).containsOnlyOnce("is not claimed in the primary database");
+				assertThat(output).containsOnlyOnce("cannot claim the fencing token");
 				assertThat(claims.get()).isOne();
 			});
 	}

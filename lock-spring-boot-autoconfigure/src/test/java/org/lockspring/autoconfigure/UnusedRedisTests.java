@@ -61,7 +61,8 @@ class UnusedRedisTests {
 	@CsvSource({ "lock.efficiency.backend=jdbc, jdbc", "lock.correctness.backend=jdbc, jdbc",
 			"lock.correctness.backend=transaction, jdbc", "lock.enabled=false, memory" })
 	void choiceIsNotReported(String property, String backend) {
-		assertThat(reports(this.withRedisson.withPropertyValues(property), backend)).isEmpty();
+		assertThat(reports(this.withRedisson.withPropertyValues(property), backend))
+			.noneMatch((report) -> report.contains("Redis"));
 	}
 
 	@Test

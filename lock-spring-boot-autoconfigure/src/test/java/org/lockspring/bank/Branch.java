@@ -54,7 +54,9 @@ final class Branch implements AutoCloseable {
 			})
 			.properties("spring.main.banner-mode=off", "server.address=127.0.0.1", "server.port=0",
 					"spring.mvc.problemdetails.enabled=true", LongTtl.PROPERTY, "lock.wait-time=20s",
-					"logging.level.org.apache.catalina.core=OFF", "logging.level.org.lockspring.web=OFF")
+					"logging.level.org.apache.catalina.core=OFF", "logging.level.org.lockspring.web=OFF",
+					// The workload nests calls on purpose
+					"lock.intended.lock-inside-transaction=*")
 			.properties(properties.toArray(String[]::new))
 			.run();
 	}

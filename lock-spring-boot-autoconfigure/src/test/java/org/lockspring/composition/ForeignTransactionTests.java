@@ -103,7 +103,9 @@ class ForeignTransactionTests {
 		this.wrapped.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			ownManager(context).executeWithoutResult((status) -> wallets.withoutTransaction(() -> wallets.add(1)));
-			assertThat(Wallets.reports(context)).isEmpty();
+			assertThat(Wallets.reports(context)).singleElement()
+				.asString()
+				.contains("ends inside the open transaction");
 		});
 	}
 

@@ -52,7 +52,7 @@ class GapTests {
 			Runnable call = lockInside ? () -> inSecondDatabase(context, () -> wallets.withoutTransaction(this::empty))
 					: () -> wallets.withoutTransaction(() -> inSecondDatabase(context, this::empty));
 			assertRefused(call, "no fencing guard watches");
-			assertRefused(call, "add 'Wallets#withoutTransaction' to lock.intended.unprotected");
+			assertRefused(call, "add 'Wallets#withoutTransaction' to lock.intended.unguarded-transaction");
 			assertThat(secondBalance()).isEqualTo(100);
 			assertThat(Wallets.reports(context)).filteredOn((report) -> report.contains("no fencing guard")).hasSize(1);
 		});
@@ -135,7 +135,7 @@ class GapTests {
 			assertRefused(() -> wallets.reading(() -> {
 				wallets.withoutTransaction(() -> fail("It ran"));
 				return null;
-			}), "is not claimed in the primary database");
+			}), "cannot claim the fencing token");
 			wallets.withoutTransaction(() -> assertThat(wallets.reading(wallets::balance)).isEqualTo(100));
 		});
 	}

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockLine.Effect;
 import org.lockspring.core.LockLine.Event;
+import org.lockspring.internal.report.Reporter;
 
 /**
  * One process, which runs the real engine. It provides the clock, the timer and the
@@ -77,7 +78,7 @@ final class SimulatedProcess implements LockScheduler {
 		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
 				(lock) -> new WatchedLine(lock, rules, simulation, this), this, this);
 		this.sections = new Sections(new LockEngine(lines, this, SETTINGS, List.of(), (event) -> {
-		}, new UnusedTokens(List::of)));
+		}, new Reporter()));
 	}
 
 	void add(SimulatedCaller caller) {

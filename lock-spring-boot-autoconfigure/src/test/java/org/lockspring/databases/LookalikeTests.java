@@ -89,7 +89,7 @@ class LookalikeTests {
 	private static void assertReported(Supplier<HikariDataSource> pool, String name) {
 		assertThat(reports(pool.get(), "transaction")).singleElement()
 			.asString()
-			.contains("add '" + name + "' to lock.intended.unprotected");
+			.contains("add '" + name + "' to lock.intended.unknown-server");
 		assertThat(reports(pool.get(), "jdbc", "lock.intended.unprotected=" + name)).isEmpty();
 	}
 

@@ -63,7 +63,7 @@ class EtcdErrorTests {
 				// A slow machine can outlast this ttl
 				assertThat(lease.release().toCompletableFuture().join()).isIn(Ownership.HELD, Ownership.EXPIRED);
 			}
-			assertThat(output).containsOnlyOnce("PT0.3S, which etcd rounds up to PT1S");
+			assertThat(output).containsOnlyOnce("rounds a ttl of PT0.3S up to PT1S");
 			process.granted(EtcdProcess.attempt(LockMode.EFFICIENCY, Duration.ofSeconds(2))).release();
 			assertThat(output).doesNotContain("PT2S");
 			LockRequest request = LockRequest.of("k").withTtl(Duration.ofMillis(300)).withAutoRenew(false);

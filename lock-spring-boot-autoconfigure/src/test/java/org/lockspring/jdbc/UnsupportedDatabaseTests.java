@@ -44,7 +44,7 @@ class UnsupportedDatabaseTests {
 	private static void assertRefused(ThrowingCallable call) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(call)
 			.withMessageContainingAll("'Informix'", "PostgreSQL, MySQL, MariaDB", "lock.fencing.jdbc.enabled=false",
-					"docs/reference/databases.md");
+					"SqlDialect.standard");
 	}
 
 }

@@ -36,7 +36,7 @@ class DetachedEntityCheckTests {
 	void eachLockedMethodThatReceivesAnEntityWithoutVersionIsReportedOnce(CapturedOutput output) {
 		this.application.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(output.toString().lines().filter((line) -> line.contains("@Version")))
-			.allMatch((line) -> line.contains("WARN") && line.endsWith("to Account"))
+			.allMatch((line) -> line.contains("WARN") && line.contains("to Account. "))
 			.extracting((line) -> line.replaceAll(".*Accounts#(\\w+)\\(.*", "$1"))
 			.containsExactlyInAnyOrder("add", "addAll", "addEach", "addInherited");
 	}

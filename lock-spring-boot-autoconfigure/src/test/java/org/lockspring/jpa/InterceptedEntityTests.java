@@ -109,7 +109,7 @@ class InterceptedEntityTests {
 					(purse) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
 						.isThrownBy(() -> update.accept(purse))
 						.withMessageContainingAll("updates", "Purse", Encoding.class.getName(), "@Version",
-								"lock.intended.unprotected")))
+								"lock.intended.unverified-entity")))
 				.isEqualTo("100 ~b");
 		}
 	}

@@ -1,6 +1,5 @@
 package org.lockspring.jpa;
 
-import java.util.HashSet;
 import java.util.UUID;
 
 import org.hibernate.SessionFactory;
@@ -9,6 +8,7 @@ import org.hibernate.boot.registry.StandardServiceRegistryBuilder;
 import org.hibernate.event.spi.EventSource;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.mappings.Kind;
 import org.lockspring.mappings.Sample;
 import org.lockspring.testing.UsesServer;
@@ -36,8 +36,7 @@ class LazyCollectionFieldTests {
 				assertThat(found.describe()).isEqualTo("1 [new]");
 				session.createNativeMutationQuery("INSERT INTO enhanced_tags (enhanced_id, tags) VALUES (1, 'sale')")
 					.executeUpdate();
-				new ManagedEntities((EventSource) session,
-						new EntityReports("'a'", LockMode.EFFICIENCY, new HashSet<>()))
+				new ManagedEntities((EventSource) session, new EntityReports("a", LockMode.EFFICIENCY, new Reporter()))
 					.refresh();
 				assertThat(found.describe()).isEqualTo("1 [new, sale]");
 			});

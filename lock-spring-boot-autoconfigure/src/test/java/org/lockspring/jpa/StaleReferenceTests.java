@@ -191,7 +191,10 @@ class StaleReferenceTests {
 
 	private List<String> warningsOf(CapturedOutput output, Runnable request) {
 		inRequest(request);
-		return output.getAll().lines().filter((line) -> line.contains("WARN") && line.contains("Lock '")).toList();
+		return output.getAll()
+			.lines()
+			.filter((line) -> line.contains("WARN") && line.contains("under lock '"))
+			.toList();
 	}
 
 	/** With one persistence context, as open-in-view has. */

@@ -53,7 +53,7 @@ class H2EntityLawsTests extends EntityLawsContract {
 			programs.check("EMBEDDED_BAG OUTER: CHANGE_OWNER BULK_UPDATE CHANGE_OWNER [ ]");
 			assertThat(output).doesNotContain("without a new version");
 			programs.check("EMBEDDED_BAG: FIND BULK_UPDATE CHANGE_OWNER [ BULK_UPDATE ] CHANGE_OWNER LOCK");
-			assertThat(output).containsOnlyOnce("Buyer#amount without a new version");
+			assertThat(output).containsOnlyOnce("Buyer#amount: SQL has changed it without a new version");
 		}
 	}
 

@@ -98,7 +98,7 @@ class CandidacyTests {
 	void standingWithoutSchedulingIsReportedUnlessIntended() {
 		assertThatException().isThrownBy(() -> this.instances.start(Job.class, Unscheduled.class))
 			.withStackTraceContaining("CandidacyTests.Job#run")
-			.withStackTraceContaining("lock.leader.participation=always");
+			.withStackTraceContaining("lock.intended.leader-without-scheduling");
 		assertThat(stands("lock.leader.participation=always", Job.class, Unscheduled.class)).isTrue();
 	}
 

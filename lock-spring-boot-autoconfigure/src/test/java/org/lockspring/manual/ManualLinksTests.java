@@ -68,15 +68,6 @@ class ManualLinksTests {
 		assertThat(named).isNotEmpty().allSatisfy((page) -> assertThat(Manual.ROOT.resolve(page)).exists());
 	}
 
-	/** A page can keep its name and lose the section that a message promises. */
-	@Test
-	void pagesThatMessagesNameHaveTheirSubjects() {
-		assertThat(anchors(Manual.ROOT.resolve("docs/reference/databases.md"))).contains("add-a-dialect",
-				"run-the-contract");
-		assertThat(anchors(Manual.ROOT.resolve("docs/reference/fencing.md"))).contains("reactive-transactions",
-				"a-store-that-lost-its-counter");
-	}
-
 	private static List<MatchResult> links(Path page) {
 		return LINK.matcher(Manual.read(page)).results().toList();
 	}

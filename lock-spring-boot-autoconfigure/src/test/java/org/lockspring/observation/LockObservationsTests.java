@@ -240,7 +240,7 @@ class LockObservationsTests {
 		}
 		assertThat(this.meters.get("lock.hold.unused.token").counter().count()).isEqualTo(5);
 		assertThat(output).containsOnlyOnce("did not read its fencing token")
-			.contains("of Orders#ship: it has mode = CORRECTNESS")
+			.contains("Orders#ship: it has mode = CORRECTNESS")
 			.doesNotContain("Orders#bill");
 	}
 

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.internal.GapListener;
 import org.lockspring.internal.PrivateMember;
-import org.lockspring.internal.transaction.TransactionGaps;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -43,12 +44,12 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 	private static final Log logger = LogFactory.getLog(ReplicaReads.class);
 
-	private final GapListener gaps;
+	private final Reporter reporter;
 
 	private final ReplicaServers servers;
 
 	public ReplicaReads(BeanFactory beanFactory) {
-		this.gaps = GapListener.of(beanFactory);
+		this.reporter = Reporter.of(beanFactory);
 		this.servers = new ReplicaServers(SingletonSupplier.of(() -> beanFactory.getBean(LockTables.class)));
 	}
 
@@ -87,13 +88,13 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 			logger.debug("It is not known whether a transaction has read from a replica", ex);
 			return;
 		}
-		this.gaps.report(TransactionGaps.of(lease, true,
+		this.reporter.report(TransactionReports.of(Risk.REPLICA_READ, true, lease,
 				"it reads from a replica, which may lack the commit of the last holder, so that work can be done twice",
 				"Read from the primary database: make the locked method @Transactional, and let this read join it"));
 	}
 
 	private boolean isIntended(LockLease lease) {
-		return this.gaps.isIntended(TransactionGaps.names(lease));
+		return this.reporter.isIntended(Risk.REPLICA_READ, TransactionReports.names(lease));
 	}
 
 	private Optional<Reading> reading(TransactionExecution transaction) {

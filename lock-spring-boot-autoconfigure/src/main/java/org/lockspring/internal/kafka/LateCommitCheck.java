@@ -4,8 +4,9 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.kafka.clients.producer.Producer;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.internal.CurrentOnce;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.kafka.core.ProducerFactory;
@@ -19,22 +20,22 @@ public final class LateCommitCheck implements MethodInterceptor {
 
 	private final ProducerFactory<?, ?> factory;
 
-	private final LockMistakes mistakes;
+	private final Reporter reporter;
 
 	/** Whether the transaction has begun inside another one, and so commits first. */
 	private volatile boolean nested;
 
-	private LateCommitCheck(ProducerFactory<?, ?> factory, LockMistakes mistakes) {
+	private LateCommitCheck(ProducerFactory<?, ?> factory, Reporter reporter) {
 		this.factory = factory;
-		this.mistakes = mistakes;
+		this.reporter = reporter;
 	}
 
 	/** Watch the producers that a factory creates from now on. */
 	@SuppressWarnings("unchecked")
-	public static <K, V> void addTo(ProducerFactory<K, V> factory, LockMistakes mistakes) {
+	public static <K, V> void addTo(ProducerFactory<K, V> factory, Reporter reporter) {
 		if (factory.transactionCapable()) {
 			factory.addPostProcessor((producer) -> {
-				ProxyFactory proxy = new ProxyFactory(Producer.class, new LateCommitCheck(factory, mistakes));
+				ProxyFactory proxy = new ProxyFactory(Producer.class, new LateCommitCheck(factory, reporter));
 				proxy.setTarget(producer);
 				return (Producer<K, V>) proxy.getProxy(Producer.class.getClassLoader());
 			});
@@ -51,7 +52,7 @@ public final class LateCommitCheck implements MethodInterceptor {
 		else if (operation.equals("send") && method != null && !this.nested
 				&& TransactionSynchronizationManager.hasResource(this.factory)) {
 			// A failed call would lose the listener's record as well, so this only warns
-			this.mistakes.suspect(method + " once",
+			this.reporter.suspect(Risk.LATE_KAFKA_COMMIT, method + " once",
 					"it sends a record in a Kafka transaction that commits after the database. If that commit fails, "
 							+ "the record is lost, because the next call is skipped as a duplicate",
 					"Write the record to an outbox table, or send it with KafkaTemplate.executeInTransaction, which "

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.fencing.FencingTokenRegressionException;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.beans.BeansException;
 import org.springframework.beans.DirectFieldAccessor;
@@ -50,7 +51,7 @@ public final class RefusedRecords implements ConsumerRecordRecoverer {
 	 */
 	@SuppressWarnings({ "deprecation", "removal" }) // a container still uses both
 													// managers
-	public static <K, V> void keepIn(AbstractMessageListenerContainer<K, V> container, LockMistakes mistakes) {
+	public static <K, V> void keepIn(AbstractMessageListenerContainer<K, V> container, Reporter reporter) {
 		if (container.getCommonErrorHandler() != null) {
 			return;
 		}
@@ -60,13 +61,13 @@ public final class RefusedRecords implements ConsumerRecordRecoverer {
 		}
 		else if (container
 			.getAfterRollbackProcessor() instanceof DefaultAfterRollbackProcessor<? super K, ? super V> former
-				&& isDefault(former, mistakes)) {
+				&& isDefault(former, reporter)) {
 			container.setAfterRollbackProcessor(new AfterRollback<>(former, new RefusedRecords(container)));
 		}
 	}
 
 	/** A container always has a processor, and no method tells who has created it. */
-	private static boolean isDefault(DefaultAfterRollbackProcessor<?, ?> processor, LockMistakes mistakes) {
+	private static boolean isDefault(DefaultAfterRollbackProcessor<?, ?> processor, Reporter reporter) {
 		try {
 			return processor.getClass() == DefaultAfterRollbackProcessor.class
 					&& SeekUtils.DEFAULT_BACK_OFF.equals(field(processor, "backOff"))
@@ -75,7 +76,7 @@ public final class RefusedRecords implements ConsumerRecordRecoverer {
 							.getClass();
 		}
 		catch (BeansException ex) {
-			mistakes.suspect("Spring Kafka",
+			reporter.suspect(Risk.UNSUPPORTED_VERSION, "spring-kafka",
 					"the after-rollback processor of this version cannot be examined, and the default one drops a "
 							+ "record whose lock is busy",
 					"If a listener uses locks, declare a DefaultAfterRollbackProcessor bean with a back-off");

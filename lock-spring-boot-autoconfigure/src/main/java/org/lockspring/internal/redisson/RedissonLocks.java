@@ -10,12 +10,13 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.internal.NamedLockListener;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.redisson.api.RedissonClient;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -34,13 +35,13 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 
 	private final RedissonNames names;
 
-	private final LockMistakes mistakes;
+	private final Reporter reporter;
 
 	public RedissonLocks(RedissonClient client, String namespace, String prefix, List<String> patterns,
-			LockMistakes mistakes, Executor blocking) {
+			Reporter reporter, Executor blocking) {
 		this.client = client;
 		this.names = new RedissonNames(namespace, prefix, patterns);
-		this.mistakes = mistakes;
+		this.reporter = reporter;
 		this.blocking = blocking;
 	}
 
@@ -66,7 +67,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 					"Remove 'shared' until you have removed the name from the list");
 		}
 		if (request.permits() > 1) {
-			this.mistakes.suspect(subject(request),
+			this.reporter.suspect(Risk.REDISSON_PERMITS, subject(request),
 					"lock.redisson.names does not share permits with Redisson's semaphores, so old instances "
 							+ "are not counted",
 					"If old instances use a semaphore for this work, keep it until none is left");
@@ -115,7 +116,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 		if (Stream.of(caller.getStackTrace())
 			.anyMatch((frame) -> frame.getClassName().equals("org.redisson.RedissonLock")
 					&& frame.getMethodName().matches("lock|tryLock"))) {
-			this.mistakes.suspect(subject(request),
+			this.reporter.suspect(Risk.REDISSON_WAIT, subject(request),
 					"a thread waits for an RLock while it holds this lock. If both have the same name, the thread "
 							+ "waits for itself (lock.redisson.names)",
 					REWRITE);

@@ -1,0 +1,72 @@
+package org.lockspring.core;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+/** Whether the fencing token of one lease protects anything. */
+final class TokenUse {
+
+	private final Reporter reporter;
+
+	private final AtomicLong uses = new AtomicLong();
+
+	private volatile boolean read;
+
+	TokenUse(Reporter reporter) {
+		this.reporter = reporter;
+	}
+
+	/** Return the locked method or the name of a request; empty if there is neither. */
+	static String origin(LockRequest request) {
+		return request.caller().isEmpty() ? request.name() : request.caller();
+	}
+
+	/** Note that the token protects a transaction. */
+	void use() {
+		this.uses.incrementAndGet();
+	}
+
+	/** Note that the application has read the token, perhaps to fence by hand. */
+	void read() {
+		this.read = true;
+		use();
+	}
+
+	boolean isRead() {
+		return this.read;
+	}
+
+	boolean isUsed() {
+		return this.uses.get() > 0;
+	}
+
+	/** Return a check that reports a call during which nobody has used the token. */
+	Runnable watch(LockRequest request) {
+		long before = this.uses.get();
+		return () -> {
+			if (request.mode() == LockMode.CORRECTNESS && this.uses.get() == before) {
+				reportUnused(request);
+			}
+		};
+	}
+
+	/** Not certain, because the call may have had nothing to write. */
+	void reportUnused(LockRequest request) {
+		String origin = origin(request);
+		this.reporter.report(new Report(Risk.UNUSED_TOKEN, false, origin.isEmpty() ? "A lock" : origin,
+				"it has mode = CORRECTNESS, but this call had no fenced transaction and did not read its fencing "
+						+ "token. If it writes, a holder that has stalled can still write",
+				"Use Spring's @Transactional, also in place of @DSTransactional or a commit by hand, or send "
+						+ "CurrentLock.fencingToken() to the resource and let it refuse older tokens. Only for "
+						+ "statements outside of any transaction, set lock.fencing.jdbc.auto-commit=true. If a "
+						+ "duplicate run does no harm, use mode = EFFICIENCY")
+			.named(origin)
+			.underLock(request.key()));
+	}
+
+}

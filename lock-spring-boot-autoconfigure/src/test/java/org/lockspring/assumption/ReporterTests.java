@@ -1,0 +1,136 @@
+package org.lockspring.assumption;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+/** Every report goes one way, and has an id under which it can be declared. */
+@ExtendWith(OutputCaptureExtension.class)
+class ReporterTests {
+
+	private final ApplicationContextRunner failing = new ApplicationContextRunner()
+		.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class))
+		.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory",
+				"lock.on-mistake=fail");
+
+	@Test
+	void referenceListsEveryIdOnce() throws IOException {
+		assertThat(Pattern.compile("(?m)^\\| `([a-z]+(?:-[a-z]+)+)` \\|")
+			.matcher(Files.readString(Path.of("../docs/reference/mistakes.md")))
+			.results()
+			.map((row) -> row.group(1)))
+			.containsExactlyInAnyOrderElementsOf(Risk.declarable().stream().map(Risk::id).toList());
+	}
+
+	@Test
+	void declarationThatTheMessageShowsSilencesOnlyThatRiskAndSubject() {
+		List<Risk> risks = List.copyOf(Risk.declarable());
+		List<String> declarations = new ArrayList<>();
+		this.failing.run((context) -> risks.forEach((risk) -> {
+			Throwable refusal = catchThrowable(() -> report(context, risk, risk + "#ship(long, String) key"));
+			declarations.add(refusal.getMessage().replaceAll(".*add '(.*)' to (.*)", "$2=$1"));
+		}));
+
+		this.failing.withPropertyValues(declarations.toArray(String[]::new)).run((context) -> {
+			risks.forEach((risk) -> report(context, risk, risk + "#ship(long, String) key"));
+			assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
+			for (int i = 1; i < risks.size(); i++) {
+				Risk risk = risks.get(i);
+				String subjectOfAnother = risks.get(i - 1) + "#ship()";
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> report(context, risk, subjectOfAnother));
+			}
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lock.intended.constant-key= other , Orders#* ",
+			"lock.intended.constantKey[0]=Orders#ship", "lock.intended.constant_key=*" })
+	void declarationMayBeSpelledInAnyWay(String declaration) {
+		this.failing.withPropertyValues(declaration).run((context) -> {
+			report(context, Risk.CONSTANT_KEY, "Orders#ship()");
+			assertThat(LockMistakes.of(context).list()).isEmpty();
+		});
+	}
+
+	@Test
+	void misspelledIdIsReported() {
+		this.failing.withPropertyValues("lock.intended.unused-tokn=*")
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContaining("Write lock.intended.unused-token"));
+	}
+
+	@Test
+	void beanOfTheApplicationDecidesAndFollowsTheDeclarations() {
+		this.failing.withBean(LockMistakes.class, () -> new LockMistakes(OnMistake.WARN))
+			.withPropertyValues("lock.intended.unprotected=*")
+			.run((context) -> {
+				report(context, Risk.REPLICA_READ, "Orders#list");
+				report(context, Risk.CONSTANT_KEY, "Orders#ship");
+				assertThat(context.getBean(LockMistakes.class).list()).singleElement()
+					.asString()
+					.contains("Orders#ship");
+			});
+	}
+
+	@Test
+	void keyIsLoggedButNotListed(CapturedOutput output) {
+		this.failing.run((context) -> {
+			Stream.of("user:ann", "user:bob")
+				.forEach((key) -> context.getBean(LockTemplate.class)
+					.execute(LockRequest.of(key).withMode(LockMode.CORRECTNESS), (lease) -> true));
+
+			assertThat(output).contains("under lock 'user:ann'").doesNotContain("user:bob");
+			assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
+				.asString()
+				.contains("unused-token")
+				.doesNotContain("user:ann");
+		});
+	}
+
+	@Test
+	void floodOfOneRiskDoesNotHideAnother(CapturedOutput output) {
+		Reporter reporter = new Reporter();
+		for (int i = 0; i < 1100; i++) {
+			Report report = new Report(Risk.BLANK_KEY_PART, true, "key" + i, "it is blank", "Fill it");
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
+				.isThrownBy(() -> reporter.report(report, true));
+		}
+		reporter.suspect(Risk.UNUSED_TOKEN, "Orders#ship", "it is unused", "Use it");
+
+		assertThat(reporter.reports()).hasSize(1001);
+		assertThat(output).contains("Orders#ship: it is unused");
+	}
+
+	private static void report(BeanFactory context, Risk risk, String subject) {
+		Reporter.of(context).report(risk, subject, "it is wrong", "Correct it");
+	}
+
+}
