@@ -89,6 +89,11 @@ class ArchitectureTests {
 
 	private static final String REPORT = "internal.report";
 
+	/** Below autoconfigure, and above all other packages. */
+	private static final String CHECK = "internal.check";
+
+	private static final String RUNTIME = "internal.runtime";
+
 	private static final String REDISSON = "internal.redisson";
 
 	private static final String KAFKA = "internal.kafka";
@@ -386,7 +391,8 @@ class ArchitectureTests {
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
 		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, SUBMISSION, STATE, DATA_SOURCES,
-				"core", "leader", "once", "assumption", BOOT, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
+				"core", "leader", "once", "assumption", BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4), LIBRARIES,
+				ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -412,6 +418,9 @@ class ArchitectureTests {
 				.mayOnlyAccessLayers(REPORT, "core", "backend", "root", "fencing", "internal");
 		}
 		layers = layers.whereLayer(BOOT).mayOnlyAccessLayers("assumption", "core", "root", "fencing");
+		layers = layers.whereLayer(RUNTIME).mayOnlyBeAccessedByLayers(CHECK, AUTOCONFIGURE);
+		layers = layers.whereLayer(CHECK).mayOnlyBeAccessedByLayers(AUTOCONFIGURE);
+		layers = layers.whereLayer(AUTOCONFIGURE).mayOnlyBeAccessedByLayers(BOOT_4);
 		layers = layers.whereLayer(BOOT_4).mayNotBeAccessedByAnyLayer();
 		for (String entrance : ENTRANCES) {
 			List<String> below = new ArrayList<>(
@@ -444,7 +453,7 @@ class ArchitectureTests {
 	}
 
 	private static ArchRule stays(List<String> library, Set<String> homes) {
-		String[] allowed = Stream.concat(homes.stream(), Stream.of(AUTOCONFIGURE, BOOT_4))
+		String[] allowed = Stream.concat(homes.stream(), Stream.of(RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4))
 			.map((home) -> ROOT + "." + home + "..")
 			.toArray(String[]::new);
 		return noClasses().that()

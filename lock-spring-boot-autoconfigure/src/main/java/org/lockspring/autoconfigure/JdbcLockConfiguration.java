@@ -6,6 +6,9 @@ import javax.sql.DataSource;
 
 import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.check.LockStartCheck;
+import org.lockspring.internal.check.RequiredTables;
+import org.lockspring.internal.runtime.LockPools;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
 

@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure;
 
+import org.lockspring.internal.check.RequiredTables;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

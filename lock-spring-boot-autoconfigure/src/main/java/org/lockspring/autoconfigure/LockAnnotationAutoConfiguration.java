@@ -4,12 +4,17 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.DistributedLockBeanPostProcessor;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.internal.check.LockStartCheck;
+import org.lockspring.internal.runtime.LeaderCandidacies;
+import org.lockspring.internal.runtime.LeaderElectionRegistrar;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
@@ -23,8 +28,8 @@ import org.springframework.core.env.Environment;
  * @since 0.1.0
  */
 @AutoConfiguration(after = LockAutoConfiguration.class)
-@EnableConfigurationProperties(LockProperties.class)
-@Import({ LockDefinitionValidator.class, LockStartCheck.class, LeaderElectionRegistrar.class })
+@EnableConfigurationProperties({ LockProperties.class, LockLeaderProperties.class })
+@Import({ LockDefinitionValidator.class, LockStartCheck.class })
 public final class LockAnnotationAutoConfiguration implements AopInfrastructureBean {
 
 	/**
@@ -38,6 +43,16 @@ public final class LockAnnotationAutoConfiguration implements AopInfrastructureB
 		DistributedLockBeanPostProcessor postProcessor = new DistributedLockBeanPostProcessor(properties.mode());
 		postProcessor.setOrder(properties.order());
 		return postProcessor;
+	}
+
+	@Bean
+	LeaderElectionRegistrar distributedLockLeaderElectionRegistrar(LockDefinitionValidator definitions,
+			ConfigurableListableBeanFactory beanFactory, ApplicationContext context, LockLeaderProperties properties) {
+		return new LeaderElectionRegistrar(definitions, context,
+				new LeaderCandidacies(beanFactory,
+						properties.participation() == LockLeaderProperties.Participation.ALWAYS,
+						properties.participation() == LockLeaderProperties.Participation.NEVER, properties.excluded()),
+				properties.firstElectionTimeout(), properties.checkListeners());
 	}
 
 	@Bean

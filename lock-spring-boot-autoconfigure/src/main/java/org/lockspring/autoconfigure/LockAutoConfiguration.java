@@ -24,6 +24,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.internal.boot.RedisAddress;
+import org.lockspring.internal.runtime.KafkaProtection;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import reactor.core.publisher.Flux;

@@ -3,6 +3,7 @@ package org.lockspring.autoconfigure;
 import java.util.Map;
 
 import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.internal.check.LockStartCheck;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -36,7 +37,13 @@ final class LockBeanAliases implements BeanFactoryPostProcessor, AopInfrastructu
 			Map.entry("lockDataSourceScriptDatabaseInitializer", "distributedLockDataSourceScriptDatabaseInitializer"),
 			Map.entry("lockFenceDataSourceScriptDatabaseInitializer",
 					"distributedLockFenceDataSourceScriptDatabaseInitializer"),
-			Map.entry("lockDefinitionValidator", LockDefinitionValidator.class.getName()));
+			Map.entry("lockDefinitionValidator", LockDefinitionValidator.class.getName()),
+			// Released names, which Spring derived from the names of classes
+			Map.entry("org.lockspring.autoconfigure.LockStartCheck", LockStartCheck.class.getName()),
+			Map.entry("org.lockspring.autoconfigure.KafkaProtection",
+					"org.lockspring.internal.runtime.KafkaProtection"),
+			Map.entry("org.lockspring.autoconfigure.JpaProviderCheck", "distributedLockJpaProviderCheck"), Map.entry(
+					"org.lockspring.autoconfigure.LeaderElectionRegistrar", "distributedLockLeaderElectionRegistrar"));
 
 	@Override
 	public void postProcessBeanFactory(ConfigurableListableBeanFactory beanFactory) {

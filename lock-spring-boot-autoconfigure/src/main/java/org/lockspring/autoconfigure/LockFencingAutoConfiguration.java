@@ -4,23 +4,32 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
+import jakarta.persistence.EntityManagerFactory;
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.check.JpaProviderCheck;
+import org.lockspring.internal.check.LockStartCheck;
+import org.lockspring.internal.check.RequiredTables;
 import org.lockspring.internal.jdbc.ReplicaReads;
+import org.lockspring.internal.runtime.CallbackFailures;
+import org.lockspring.internal.runtime.FencingGuards;
+import org.lockspring.internal.runtime.NamedReleases;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jpa.DetachedEntityCheck;
 import org.lockspring.jpa.PersistenceContextRefresh;
 import org.lockspring.mybatis.SessionCacheReset;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.lockspring.transaction.DeferredRelease;
 import org.lockspring.transaction.TransactionFence;
 import org.mybatis.spring.SqlSessionHolder;
@@ -49,6 +58,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -70,7 +80,7 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnClass(TransactionExecutionListener.class)
 @EnableConfigurationProperties(LockProperties.class)
 @Import({ LockFencingAutoConfiguration.TransactionFenceRegistrar.class, AutoCommitFencing.class,
-		JdbcTablesConfiguration.class, JpaProviderCheck.class })
+		JdbcTablesConfiguration.class })
 public final class LockFencingAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -113,6 +123,17 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		return new NamedReleases();
 	}
 
+	/** Create a guard for the primary database. Does not connect. */
+	static JdbcFencingGuard primaryGuard(LockProperties properties, BeanFactory beanFactory, LockBackends backends) {
+		LockProperties.Fencing fencing = properties.fencing();
+		LockBackend origin = backends.correctness();
+		JdbcFencingGuard guard = new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory),
+				beanFactory.getBean(LockTables.class), (origin != null) ? origin.name() : "none",
+				fencing.claimTimeout(), fencing.jdbc().retention());
+		guard.setBeanFactory(beanFactory);
+		return guard;
+	}
+
 	/**
 	 * Configures a guard for the database of the application. The claim of a fencing
 	 * token then becomes part of every transaction. Locks that belong to a transaction
@@ -134,7 +155,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@DependsOnDatabaseInitialization
 		JdbcFencingGuard distributedLockJdbcFencingGuard(LockProperties properties, BeanFactory beanFactory,
 				LockBackends backends) {
-			return FencingGuards.ofPrimaryDatabase(properties, beanFactory, backends);
+			return primaryGuard(properties, beanFactory, backends);
 		}
 
 		@Bean
@@ -206,6 +227,18 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 	}
 
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass({ EntityManagerFactoryInfo.class, EntityManagerFactory.class })
+	@ConditionalOnSwitch(name = "lock.jpa.refresh", matchIfMissing = true)
+	static class JpaProviders implements AopInfrastructureBean {
+
+		@Bean
+		static JpaProviderCheck distributedLockJpaProviderCheck(BeanFactory beanFactory) {
+			return new JpaProviderCheck(beanFactory);
+		}
+
+	}
+
 	/**
 	 * Keeps the primary database fenced if the application declares guards for others.
 	 */
@@ -223,7 +256,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		FencingGuards.Implicit distributedLockPrimaryGuard(LockProperties properties, BeanFactory beanFactory,
 				LockBackends backends) {
-			return new FencingGuards.Implicit(FencingGuards.ofPrimaryDatabase(properties, beanFactory, backends),
+			return new FencingGuards.Implicit(primaryGuard(properties, beanFactory, backends),
 					backends.transactions() != null);
 		}
 

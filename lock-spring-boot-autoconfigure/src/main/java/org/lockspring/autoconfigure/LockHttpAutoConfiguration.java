@@ -15,6 +15,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.runtime.SenderOnlyGuard;
 import org.lockspring.internal.submission.ReactiveSubmissions;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.web.FencedRequests;

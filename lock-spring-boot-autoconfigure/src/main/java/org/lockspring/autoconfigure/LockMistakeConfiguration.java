@@ -1,16 +1,25 @@
 package org.lockspring.autoconfigure;
 
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
+import org.lockspring.LockMode;
 
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.check.BackendMoveCheck;
+import org.lockspring.internal.check.DeclaredRisks;
+import org.lockspring.internal.check.ModeConflictCheck;
+import org.lockspring.internal.check.PropertyCheck;
+import org.lockspring.internal.check.UnusedRedisCheck;
 import org.lockspring.internal.report.Declarations;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
@@ -47,17 +56,7 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 	SmartInitializingSingleton distributedLockPropertyCheck(ConfigurableEnvironment environment,
 			ConfigurableListableBeanFactory beanFactory, LockProperties properties, LockSettings settings,
 			LockMistakes mistakes) {
-		return () -> {
-			List<KnownProperty> known = KnownProperty.all();
-			new PropertyNameCheck(known, environment, beanFactory).check(Reporter.of(mistakes));
-			PropertyValueCheck values = new PropertyValueCheck(Binder.get(environment), mistakes);
-			values.checkDurations(known);
-			// A developer's machine lacks the variables of a deployment, and has no store
-			if (properties.enabled()) {
-				values.checkTexts(known);
-				values.checkApplicationName(settings.namespace());
-			}
-		};
+		return new PropertyCheck(environment, beanFactory, properties.enabled(), settings.namespace(), mistakes);
 	}
 
 	@Bean
@@ -84,17 +83,28 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 		@Bean
 		UnusedRedisCheck distributedLockUnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
 				LockProperties properties) {
-			return new UnusedRedisCheck(beanFactory, properties);
+			return new UnusedRedisCheck(beanFactory, unnamed(properties).size() < LockMode.values().length);
 		}
 
 		@Bean
 		BackendMoveCheck distributedLockBackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties,
 				LockSettings settings, LockTables tables, ObjectProvider<DataSource> dataSource,
 				@LockDataSource ObjectProvider<DataSource> lockDataSource) {
-			return new BackendMoveCheck(beanFactory, properties, settings.namespace(), tables,
+			return new BackendMoveCheck(beanFactory, unnamed(properties),
+					Stream.of(LockBackendType.values()).map(LockBackendType::backendName).toList(),
+					settings.namespace(), tables, properties.jdbc().timeout(),
+					() -> properties.fencing().jdbc().resolve(beanFactory),
 					() -> Optional.ofNullable(lockDataSource.getIfUnique())
 						.or(() -> Optional.ofNullable(dataSource.getIfUnique())),
 					Reporter.of(beanFactory), new AtomicReference<>());
+		}
+
+		/** Return the modes whose backend is not named, each with its property. */
+		private static Map<LockMode, String> unnamed(LockProperties properties) {
+			return Stream.of(LockMode.values())
+				.filter((mode) -> ((mode == LockMode.EFFICIENCY) ? properties.efficiency().backend()
+						: properties.correctness().backend()) == null)
+				.collect(Collectors.toMap(Function.identity(), LockBackendType::property));
 		}
 
 	}

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.check.HttpClientCheck;
 import org.lockspring.internal.jdbc.Routing;
 
 import org.springframework.aop.framework.AopProxyUtils;

@@ -2,6 +2,9 @@ package org.lockspring.autoconfigure;
 
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.check.RequiredTables;
+import org.lockspring.internal.runtime.FencingGuards;
+import org.lockspring.internal.runtime.SenderOnlyGuard;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
 import org.lockspring.transaction.TransactionFence;
@@ -41,7 +44,7 @@ class SenderGuardConfiguration implements AopInfrastructureBean {
 	@DependsOnDatabaseInitialization
 	SenderOnlyGuard distributedLockSenderOnlyGuard(LockProperties properties, BeanFactory beanFactory,
 			LockBackends backends, ObjectProvider<FencingGuards> guards) {
-		return new SenderOnlyGuard(FencingGuards.ofPrimaryDatabase(properties, beanFactory, backends),
+		return new SenderOnlyGuard(LockFencingAutoConfiguration.primaryGuard(properties, beanFactory, backends),
 				guards.getIfAvailable(() -> new FencingGuards(beanFactory)));
 	}
 

@@ -1,5 +1,7 @@
 package org.lockspring.autoconfigure;
 
+import org.lockspring.internal.check.HttpClientCheck;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;

@@ -10,6 +10,8 @@ import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.internal.check.TransactionLockCheck;
+import org.lockspring.internal.runtime.LockPools;
 import org.lockspring.jdbc.JdbcTransactionLocks;
 import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;

@@ -20,6 +20,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.internal.check.BackendMoveCheck;
 import org.lockspring.jdbc.LockTraces;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.sql.LockTables;

@@ -19,6 +19,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.check.RequiredTables;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.PostgresServer;

@@ -6,12 +6,12 @@ import org.lockspring.assumption.LockMistakes;
 import org.springframework.context.ApplicationContext;
 
 /** The reports of an application, as its log shows them. */
-final class ReportedMistakes {
+public final class ReportedMistakes {
 
 	private ReportedMistakes() {
 	}
 
-	static List<String> of(ApplicationContext context) {
+	public static List<String> of(ApplicationContext context) {
 		return context.getBean(LockMistakes.class)
 			.list()
 			.stream()

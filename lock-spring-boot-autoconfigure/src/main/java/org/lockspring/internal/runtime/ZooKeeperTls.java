@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.springframework.boot.ssl.SslBundle;
  * files, at every connection attempt. The temporary files are encrypted with a password
  * that exists only in memory.
  */
-final class ZooKeeperTls implements AutoCloseable, AopInfrastructureBean {
+public final class ZooKeeperTls implements AutoCloseable, AopInfrastructureBean {
 
 	private static final String KEY_STORE = "zookeeper.ssl.keyStore.";
 
@@ -43,7 +43,7 @@ final class ZooKeeperTls implements AutoCloseable, AopInfrastructureBean {
 
 	private final Map<String, Path> files = new HashMap<>();
 
-	synchronized ZKClientConfig clientConfig(SslBundle bundle) {
+	public synchronized ZKClientConfig clientConfig(SslBundle bundle) {
 		ZKClientConfig config = new ZKClientConfig() {
 
 			@Override

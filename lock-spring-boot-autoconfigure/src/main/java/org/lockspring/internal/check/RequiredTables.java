@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +14,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.runtime.SenderOnlyGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.JdbcRunStore;
@@ -26,7 +27,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
  * Checks at startup that annotated methods can use their tables, and names all that they
  * cannot. A database that does not respond does not stop the application.
  */
-final class RequiredTables implements SmartInitializingSingleton, AopInfrastructureBean {
+public final class RequiredTables implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(RequiredTables.class);
 
@@ -38,7 +39,7 @@ final class RequiredTables implements SmartInitializingSingleton, AopInfrastruct
 
 	private boolean checked;
 
-	RequiredTables(ListableBeanFactory beanFactory, LockTables tables) {
+	public RequiredTables(ListableBeanFactory beanFactory, LockTables tables) {
 		this.beanFactory = beanFactory;
 		this.tables = tables;
 	}
@@ -49,7 +50,7 @@ final class RequiredTables implements SmartInitializingSingleton, AopInfrastruct
 	}
 
 	/** Check the tables, unless that has been done. */
-	void check() {
+	public void check() {
 		LockDefinitionValidator definitions = this.beanFactory.getBeanProvider(LockDefinitionValidator.class)
 			.getIfAvailable();
 		if (this.checked || definitions == null) {

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import org.lockspring.LockMode;
 import org.lockspring.annotation.LockDefinitionValidator;
@@ -9,7 +9,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /** Checks at startup that the transactions of annotated methods can hold locks. */
-record TransactionLockCheck(JdbcTransactionLocks locks, ObjectProvider<LockDefinitionValidator> definitions)
+public record TransactionLockCheck(JdbcTransactionLocks locks, ObjectProvider<LockDefinitionValidator> definitions)
 		implements
 			SmartInitializingSingleton,
 			AopInfrastructureBean {

@@ -1,5 +1,6 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,7 +24,6 @@ import org.lockspring.leader.LeaderElection;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.SmartLifecycle;
 
@@ -32,8 +32,9 @@ import org.springframework.context.SmartLifecycle;
  * unless the application has declared one, and applies the properties to all of them. The
  * application context starts and stops them.
  */
-@EnableConfigurationProperties(LockLeaderProperties.class)
-final class LeaderElectionRegistrar implements SmartInitializingSingleton, SmartLifecycle, AopInfrastructureBean {
+
+public final class LeaderElectionRegistrar
+		implements SmartInitializingSingleton, SmartLifecycle, AopInfrastructureBean {
 
 	private final LockDefinitionValidator definitions;
 
@@ -41,18 +42,24 @@ final class LeaderElectionRegistrar implements SmartInitializingSingleton, Smart
 
 	private final ApplicationContext context;
 
-	private final LockLeaderProperties properties;
+	private final LeaderCandidacies candidacies;
+
+	private final Duration firstElectionTimeout;
+
+	private final boolean checkListeners;
 
 	private volatile @Nullable ApplicationElections elections;
 
 	private volatile boolean running;
 
-	LeaderElectionRegistrar(LockDefinitionValidator definitions, ConfigurableListableBeanFactory beanFactory,
-			ApplicationContext context, LockLeaderProperties properties) {
+	public LeaderElectionRegistrar(LockDefinitionValidator definitions, ApplicationContext context,
+			LeaderCandidacies candidacies, Duration firstElectionTimeout, boolean checkListeners) {
 		this.definitions = definitions;
-		this.beanFactory = beanFactory;
+		this.beanFactory = candidacies.beanFactory();
 		this.context = context;
-		this.properties = properties;
+		this.candidacies = candidacies;
+		this.firstElectionTimeout = firstElectionTimeout;
+		this.checkListeners = checkListeners;
 	}
 
 	@Override
@@ -68,7 +75,7 @@ final class LeaderElectionRegistrar implements SmartInitializingSingleton, Smart
 			.forEach((election) -> this.beanFactory.getBean(LockBackends.class).require(election.getRequest().mode()));
 		ApplicationElections installed = ApplicationElections.install(this.context);
 		configure(installed);
-		if (this.properties.checkListeners()) {
+		if (this.checkListeners) {
 			installed.listenersWithoutElection()
 				.forEach((listener, condition) -> reportListener(listener, condition, installed.names()));
 		}
@@ -77,16 +84,16 @@ final class LeaderElectionRegistrar implements SmartInitializingSingleton, Smart
 
 	/** The elections of a parent context follow the decisions of that context. */
 	private void configure(ApplicationElections installed) {
-		LeaderCandidacies candidacies = new LeaderCandidacies(this.beanFactory, this.properties);
+
 		Set<String> names = new TreeSet<>();
 		this.beanFactory.getBeansOfType(LeaderElection.class).forEach((bean, election) -> {
 			String name = election.getName();
 			names.add(name);
-			Candidacy candidacy = candidacies.decide(name, this.definitions.leaderMethods(name),
+			Candidacy candidacy = this.candidacies.decide(name, this.definitions.leaderMethods(name),
 					installed.hasListener(name) || mayBeInjected(bean));
-			installed.add(election, candidacy, this.properties.firstElectionTimeout());
+			installed.add(election, candidacy, this.firstElectionTimeout);
 		});
-		for (String name : this.properties.excluded()) {
+		for (String name : this.candidacies.excluded()) {
 			// Instances without any election may share their properties with the others
 			if (!names.isEmpty() && !names.contains(name)) {
 				Reporter.of(this.beanFactory)

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import java.lang.reflect.Method;
 import java.util.List;
@@ -6,7 +6,6 @@ import java.util.Set;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.autoconfigure.LockLeaderProperties.Participation;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.leader.Candidacy;
@@ -23,8 +22,13 @@ import org.springframework.util.ClassUtils;
 /**
  * Decides in which elections this instance stands. A leader that does not do the work
  * keeps all other instances from doing it.
+ *
+ * @param always whether it stands in every election that is not excluded
+ * @param never whether it stands in none
+ * @param excluded the elections that it stays out of
  */
-record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, LockLeaderProperties properties) {
+public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boolean always, boolean never,
+		List<String> excluded) {
 
 	private static final Log logger = LogFactory.getLog(LeaderElection.class);
 
@@ -34,12 +38,12 @@ record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, LockLeader
 	 * @param hasOtherWork whether a listener or other code may work for the leader
 	 */
 	Candidacy decide(String name, List<Method> methods, boolean hasOtherWork) {
-		if (this.properties.participation() == Participation.NEVER || this.properties.excluded().contains(name)) {
+		if (this.never || this.excluded.contains(name)) {
 			logger.info("This instance stays out of the election of '%s', as lock.leader.%s says".formatted(name,
-					this.properties.excluded().contains(name) ? "excluded" : "participation"));
+					this.excluded.contains(name) ? "excluded" : "participation"));
 			return Candidacy.NONE;
 		}
-		if (this.properties.participation() == Participation.ALWAYS || methods.isEmpty()) {
+		if (this.always || methods.isEmpty()) {
 			return Candidacy.PERMANENT;
 		}
 		boolean scheduling = this.beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true,

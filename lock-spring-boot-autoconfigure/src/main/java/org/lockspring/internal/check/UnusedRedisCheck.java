@@ -1,10 +1,9 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-import org.lockspring.LockMode;
 import org.lockspring.core.LockBackends;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -19,9 +18,11 @@ import org.springframework.util.ClassUtils;
  * Says why the locks are in the database although the application has a Redis client. The
  * locks work there, so this only warns. It looks for beans, because other libraries put
  * clients on the class path that nobody uses.
+ *
+ * @param named whether a property names the backend of either mode
  */
-record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
-		LockProperties properties) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
+		boolean named) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final String FACTORY = "org.springframework.data.redis.connection.RedisConnectionFactory";
 
@@ -55,8 +56,7 @@ record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
 
 	/** An application that names a backend for either mode has made its choice. */
 	private boolean isDatabaseByDefault() {
-		return this.properties.efficiency().backend() == null && this.properties.correctness().backend() == null
-				&& this.beanFactory.containsBean("distributedLockBackends")
+		return !this.named && this.beanFactory.containsBean("distributedLockBackends")
 				&& this.beanFactory.containsBean("distributedLockJdbcBackend")
 				&& this.beanFactory.getBean("distributedLockJdbcBackend")
 					.equals(this.beanFactory.getBean(LockBackends.class).efficiency());
@@ -71,8 +71,8 @@ record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
 	}
 
 	private void report(String reason, String remedy) {
-		String efficiency = LockBackendType.property(LockMode.EFFICIENCY);
-		String correctness = LockBackendType.property(LockMode.CORRECTNESS);
+		String efficiency = "lock.efficiency.backend";
+		String correctness = "lock.correctness.backend";
 		Reporter.of(this.beanFactory)
 			.suspect(Risk.UNUSED_REDIS, efficiency + " and " + correctness,
 					"no backend is named, and the locks are in the database ('jdbc') and not in Redis, because "

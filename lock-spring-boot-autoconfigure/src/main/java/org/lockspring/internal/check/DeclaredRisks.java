@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.EnumMap;
 import java.util.List;
@@ -14,14 +14,14 @@ import org.springframework.util.PatternMatchUtils;
 import org.springframework.util.StringUtils;
 
 /** Reads the properties below {@code lock.intended}. */
-final class DeclaredRisks implements Declarations {
+public final class DeclaredRisks implements Declarations {
 
 	private final Map<Risk, List<String>> patterns = new EnumMap<>(Risk.class);
 
 	private final List<PropertyWords> properties;
 
 	/** The lists are the released properties, which cover a {@link Risk.Group} each. */
-	DeclaredRisks(Binder binder, List<String> unprotected, List<String> keyPrefixes, List<String> properties) {
+	public DeclaredRisks(Binder binder, List<String> unprotected, List<String> keyPrefixes, List<String> properties) {
 		this.properties = properties.stream().map(PropertyWords::of).toList();
 		for (Risk risk : Risk.declarable()) {
 			Stream<String> own = binder.bind(risk.property(), Bindable.listOf(String.class))

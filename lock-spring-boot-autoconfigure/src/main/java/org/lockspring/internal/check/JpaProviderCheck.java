@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -10,13 +10,11 @@ import org.lockspring.internal.report.Risk;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 
 /** Warns about a JPA provider whose entities a lock cannot refresh. */
-@ConditionalOnClass({ EntityManagerFactoryInfo.class, EntityManagerFactory.class })
-@ConditionalOnSwitch(name = "lock.jpa.refresh", matchIfMissing = true)
-record JpaProviderCheck(BeanFactory beanFactory) implements BeanPostProcessor, AopInfrastructureBean {
+
+public record JpaProviderCheck(BeanFactory beanFactory) implements BeanPostProcessor, AopInfrastructureBean {
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {

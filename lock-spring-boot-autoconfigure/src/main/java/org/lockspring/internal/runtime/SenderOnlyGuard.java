@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import java.util.List;
 
@@ -14,11 +14,11 @@ import org.springframework.beans.factory.ObjectProvider;
  * can overtake their holders, so only the tokens of senders are claimed, and the table is
  * optional.
  */
-record SenderOnlyGuard(JdbcFencingGuard database,
+public record SenderOnlyGuard(JdbcFencingGuard database,
 		FencingGuards guards) implements FencingGuard, AutoCloseable, AopInfrastructureBean {
 
 	/** Return whether the application has this guard, and no other. */
-	static boolean isAlone(ObjectProvider<FencingGuard> guards) {
+	public static boolean isAlone(ObjectProvider<FencingGuard> guards) {
 		List<FencingGuard> all = guards.stream().toList();
 		return all.size() == 1 && all.get(0) instanceof SenderOnlyGuard;
 	}
@@ -32,7 +32,7 @@ record SenderOnlyGuard(JdbcFencingGuard database,
 		return this.guards.checksSenders(this.database) ? this.database.forSenders() : this;
 	}
 
-	void requireTable() {
+	public void requireTable() {
 		this.database.requireTable();
 	}
 

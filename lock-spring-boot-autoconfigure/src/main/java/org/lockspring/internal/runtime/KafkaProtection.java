@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.internal.kafka.LateCommitCheck;
@@ -18,13 +18,13 @@ import org.springframework.kafka.listener.AbstractMessageListenerContainer;
  * That applies to all of them, because any listener may call a locked method.
  */
 @ConditionalOnClass(KafkaListenerEndpointRegistry.class)
-final class KafkaProtection implements SmartLifecycle, AopInfrastructureBean {
+public final class KafkaProtection implements SmartLifecycle, AopInfrastructureBean {
 
 	private final ListableBeanFactory beans;
 
 	private volatile boolean applied;
 
-	KafkaProtection(ListableBeanFactory beans) {
+	public KafkaProtection(ListableBeanFactory beans) {
 		this.beans = beans;
 	}
 

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * Releases named locks after the commit of the caller's transaction. The next holder
  * would otherwise read the old data.
  */
-record NamedReleases() implements LeaseParticipant, NamedLockListener, AopInfrastructureBean {
+public record NamedReleases() implements LeaseParticipant, NamedLockListener, AopInfrastructureBean {
 
 	@Override
 	public void holding(String key, String name) {

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.List;
 import java.util.Objects;
@@ -30,7 +30,7 @@ import org.springframework.util.MultiValueMap;
  * that its holders do not exclude each other. Annotations are compared at startup. A call
  * is compared with recent calls of this process, which a fixed table remembers.
  */
-final class ModeConflictCheck
+public final class ModeConflictCheck
 		implements LeaseParticipant, NamedLockListener, SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final int SLOTS = 1024;
@@ -60,7 +60,8 @@ final class ModeConflictCheck
 	/** The latest request for each hash of a key, in each mode. */
 	private final AtomicReferenceArray<LockRequest> recent;
 
-	ModeConflictCheck(LockBackends backends, ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
+	public ModeConflictCheck(LockBackends backends, ObjectProvider<LockDefinitionValidator> definitions,
+			Reporter reporter) {
 		this.backends = backends;
 		this.definitions = definitions;
 

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,11 +43,16 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * Reports locks that have moved to another store because the class path has changed. No
  * property names their backend, and the database has traces of a different one.
  *
+ * @param unnamed the modes whose backend is not named, each with its property
+ * @param backendNames the names that such a property can have
+ * @param timeout how long the start waits for the response
  * @param lockDatabase where the backend 'jdbc' would have its table
  * @param running the search that continues in the background, if there is one
  */
-record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties, String namespace, LockTables tables,
-		Supplier<Optional<DataSource>> lockDatabase, Reporter reporter, AtomicReference<CompletableFuture<?>> running)
+public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, String> unnamed,
+		List<String> backendNames, String namespace, LockTables tables, Duration timeout,
+		Supplier<DataSource> guardedDatabase, Supplier<Optional<DataSource>> lockDatabase, Reporter reporter,
+		AtomicReference<CompletableFuture<?>> running)
 		implements
 			SmartInitializingSingleton,
 			DisposableBean,
@@ -85,8 +90,8 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 
 	private List<Search> searches() {
 		LockBackends backends = this.beanFactory.getBean(LockBackends.class);
-		String efficiency = implicit(backends.efficiency(), this.properties.efficiency().backend());
-		String correctness = implicit(backends.correctness(), this.properties.correctness().backend());
+		String efficiency = implicit(backends.efficiency(), LockMode.EFFICIENCY);
+		String correctness = implicit(backends.correctness(), LockMode.CORRECTNESS);
 		List<Search> searches = new ArrayList<>();
 		StoredNames names = new StoredNames(this.namespace);
 		// While one mode uses the table, its rows say nothing about the other mode
@@ -99,21 +104,20 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 			}
 		}
 		if (correctness != null && this.beanFactory.containsBean("distributedLockJdbcFencingGuard")) {
-			DataSource guarded = this.properties.fencing().jdbc().resolve(this.beanFactory);
-			searches.add(new Search(guarded, (traces) -> formerCorrectness(traces, correctness)));
+			searches.add(new Search(this.guardedDatabase.get(), (traces) -> formerCorrectness(traces, correctness)));
 		}
 		return searches;
 	}
 
 	/** Return the name of a backend that neither a property nor a bean has chosen. */
-	private @Nullable String implicit(@Nullable LockBackend backend, @Nullable LockBackendType named) {
+	private @Nullable String implicit(@Nullable LockBackend backend, LockMode mode) {
 		boolean autoConfigured = Arrays.stream(this.beanFactory.getBeanNamesForType(LockBackend.class, false, false))
 			.anyMatch((name) -> name.startsWith("distributedLock") && this.beanFactory.getBean(name).equals(backend));
-		return (backend != null && named == null && autoConfigured) ? backend.name() : null;
+		return (backend != null && this.unnamed.containsKey(mode) && autoConfigured) ? backend.name() : null;
 	}
 
 	private static boolean isJdbc(@Nullable LockBackend backend) {
-		return backend != null && backend.name().equals(LockBackendType.JDBC.backendName());
+		return backend != null && backend.name().equals("jdbc");
 	}
 
 	private Optional<Move> formerCorrectness(LockTraces traces, String correctness) {
@@ -122,8 +126,7 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 		}
 		Set<String> origins = traces.tokenOrigins(new StoredNames(this.namespace).prefix());
 		// A guard of the application can give its tokens any origin
-		return Arrays.stream(LockBackendType.values())
-			.map(LockBackendType::backendName)
+		return this.backendNames.stream()
 			.filter((former) -> !former.equals(correctness) && origins.contains(former))
 			.findFirst()
 			.map((former) -> move(former, "lock_fence", null, correctness));
@@ -132,10 +135,10 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 	private Move move(String former, String table, @Nullable String efficiency, @Nullable String correctness) {
 		Map<String, String> current = new LinkedHashMap<>();
 		if (efficiency != null) {
-			current.put(LockBackendType.property(LockMode.EFFICIENCY), efficiency);
+			current.put(this.unnamed.get(LockMode.EFFICIENCY), efficiency);
 		}
 		if (correctness != null) {
-			current.put(LockBackendType.property(LockMode.CORRECTNESS), correctness);
+			current.put(this.unnamed.get(LockMode.CORRECTNESS), correctness);
 		}
 		return new Move(former, this.tables.rename(table), current);
 	}
@@ -153,7 +156,7 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 			});
 		// The start does not wait for a warning
 		if (this.reporter.isFailing() && await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
-				&& await(found, this.properties.jdbc().timeout())) {
+				&& await(found, this.timeout)) {
 			found.join().map(this::describe).ifPresent(this.reporter::report);
 		}
 		else {
@@ -170,12 +173,10 @@ record BackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properti
 
 	private Optional<Move> find(List<Search> searches, Runnable connected) {
 		return searches.stream()
-			.flatMap((search) -> LockTraces
-				.read(search.database(), this.tables, this.properties.jdbc().timeout(), (traces) -> {
-					connected.run();
-					return search.question().apply(traces);
-				})
-				.stream())
+			.flatMap((search) -> LockTraces.read(search.database(), this.tables, this.timeout, (traces) -> {
+				connected.run();
+				return search.question().apply(traces);
+			}).stream())
 			.findFirst();
 	}
 

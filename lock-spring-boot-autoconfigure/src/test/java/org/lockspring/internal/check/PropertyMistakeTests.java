@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,6 +14,10 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
+import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
+import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.autoconfigure.ReportedMistakes;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 

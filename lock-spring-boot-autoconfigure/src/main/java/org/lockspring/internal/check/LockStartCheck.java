@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,7 +28,7 @@ import org.springframework.context.event.EventListener;
  * application uses a mode only through {@code LockTemplate}, the first call reports what
  * is missing.
  */
-record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBackends> backends,
+public record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBackends> backends,
 		ObjectProvider<FencingGuard> guards, ObjectProvider<LockStartCheck.Requirement> requirements,
 		ObjectProvider<LockAssumptions> assumptions,
 		ListableBeanFactory beanFactory) implements SmartInitializingSingleton, AopInfrastructureBean {
@@ -57,7 +57,8 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 		LockBackends stores = this.backends.getIfAvailable();
 		LockSettings settings = this.beanFactory.getBeanProvider(LockSettings.class).getIfUnique();
 		if (stores != null && settings != null) {
-			LogFactory.getLog(LockSummary.class)
+			// Applications select this message by its released category
+			LogFactory.getLog("org.lockspring.autoconfigure.LockSummary")
 				.info(LockSummary.describe(settings.namespace(), stores, this.beanFactory));
 		}
 	}
@@ -102,7 +103,7 @@ record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBa
 
 	/** Checks what the annotated methods of one mode need. */
 	@FunctionalInterface
-	interface Requirement extends AopInfrastructureBean {
+	public interface Requirement extends AopInfrastructureBean {
 
 		/**
 		 * Check the requirement.

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.util.List;
 
@@ -19,14 +19,14 @@ import org.springframework.util.ClassUtils;
  * Reports that the hosts get no tokens. It looks at what Spring Boot gives to the
  * clients, so it does not depend on how a version of Spring Boot builds that.
  */
-record HttpClientCheck(ListableBeanFactory beans,
+public record HttpClientCheck(ListableBeanFactory beans,
 		List<String> hosts) implements SmartInitializingSingleton, AopInfrastructureBean {
 
-	static final String HOSTS = "lock.fencing.http.hosts";
+	public static final String HOSTS = "lock.fencing.http.hosts";
 
-	static final String REQUEST_FACTORIES = "org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder";
+	public static final String REQUEST_FACTORIES = "org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder";
 
-	static final String WEB_CLIENTS = "org.springframework.web.reactive.function.client.WebClient$Builder";
+	public static final String WEB_CLIENTS = "org.springframework.web.reactive.function.client.WebClient$Builder";
 
 	@Override
 	public void afterSingletonsInstantiated() {

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.internal.FailureListener;
@@ -7,7 +7,7 @@ import org.lockspring.internal.transaction.TransactionState;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /** Tells a committed transaction about the locks that fail in its callbacks. */
-record CallbackFailures() implements LeaseParticipant, FailureListener, AopInfrastructureBean {
+public record CallbackFailures() implements LeaseParticipant, FailureListener, AopInfrastructureBean {
 
 	@Override
 	public void failed(RuntimeException failure) {

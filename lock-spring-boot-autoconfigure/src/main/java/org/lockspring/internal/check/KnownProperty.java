@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.check;
 
 import java.io.IOException;
 import java.net.URL;

@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import java.util.List;
 import java.util.Optional;
@@ -6,15 +6,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.backend.LockBackend;
-import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.jdbc.JdbcFencingGuard;
-import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
@@ -30,7 +27,7 @@ import org.springframework.util.function.SingletonSupplier;
  * database. The guard of that database is then optional: it applies where it can work,
  * and is reported elsewhere.
  */
-final class FencingGuards implements AopInfrastructureBean {
+public final class FencingGuards implements AopInfrastructureBean {
 
 	private final ObjectProvider<FencingGuard> beans;
 
@@ -46,25 +43,13 @@ final class FencingGuards implements AopInfrastructureBean {
 
 	private volatile boolean sendersHaveTable;
 
-	FencingGuards(BeanFactory beanFactory) {
+	public FencingGuards(BeanFactory beanFactory) {
 		this.beans = beanFactory.getBeanProvider(FencingGuard.class);
 		this.implicit = SingletonSupplier.of(() -> beanFactory.getBeanProvider(Implicit.class).stream().findFirst());
 		this.reporter = Reporter.of(beanFactory);
 	}
 
-	/** Create a guard for the primary database. Does not connect. */
-	static JdbcFencingGuard ofPrimaryDatabase(LockProperties properties, BeanFactory beanFactory,
-			LockBackends backends) {
-		LockProperties.Fencing fencing = properties.fencing();
-		LockBackend origin = backends.correctness();
-		JdbcFencingGuard guard = new JdbcFencingGuard(fencing.jdbc().resolve(beanFactory),
-				beanFactory.getBean(LockTables.class), (origin != null) ? origin.name() : "none",
-				fencing.claimTimeout(), fencing.jdbc().retention());
-		guard.setBeanFactory(beanFactory);
-		return guard;
-	}
-
-	List<FencingGuard> current() {
+	public List<FencingGuard> current() {
 		List<FencingGuard> all = this.chosen.obtain();
 		Implicit primary = this.implicit.obtain().orElse(null);
 		return (primary != null && all.contains(primary.guard()) && isReadOnly(primary.guard()))
@@ -144,7 +129,8 @@ final class FencingGuards implements AopInfrastructureBean {
 	 *
 	 * @param sendersOnly whether the application's own locks belong to transactions
 	 */
-	record Implicit(JdbcFencingGuard guard, boolean sendersOnly) implements AutoCloseable, AopInfrastructureBean {
+	public record Implicit(JdbcFencingGuard guard,
+			boolean sendersOnly) implements AutoCloseable, AopInfrastructureBean {
 
 		@Override
 		public void close() {

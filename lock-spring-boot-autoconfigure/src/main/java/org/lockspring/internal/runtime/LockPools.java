@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.internal.runtime;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,10 +38,11 @@ import org.springframework.util.function.SingletonSupplier;
  * @param timeout how long to wait for a connection
  * @param contexts may keep an idle connection of the application's pool
  */
-record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
+public record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 		ObjectProvider<CallerContext> contexts) implements UnaryOperator<DataSource> {
 
-	private static final Log logger = LogFactory.getLog(LockPools.class);
+	/** Applications select these messages by their released category. */
+	private static final Log logger = LogFactory.getLog("org.lockspring.autoconfigure.LockPools");
 
 	private static final boolean HIKARI = ClassUtils.isPresent("com.zaxxer.hikari.HikariDataSource",
 			LockPools.class.getClassLoader());
@@ -64,7 +65,7 @@ record LockPools(DataSourcePoolMetadataProvider metadata, Duration timeout,
 	}
 
 	/** As {@link #apply}, for locks that can do without a pool of their own. */
-	static DataSource derive(DataSource application, Duration timeout) {
+	public static DataSource derive(DataSource application, Duration timeout) {
 		DataSource pool = (application instanceof FencedDataSource fenced) ? fenced.getWrappedObject() : application;
 		return (HIKARI && HikariPool.isOriginOf(pool)) ? HikariPool.derivedFrom(pool, timeout) : application;
 	}
