@@ -94,6 +94,8 @@ class ArchitectureTests {
 
 	private static final String RUNTIME = "internal.runtime";
 
+	private static final String KEYS = "internal.keys";
+
 	private static final String REDISSON = "internal.redisson";
 
 	private static final String KAFKA = "internal.kafka";
@@ -390,9 +392,9 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, SUBMISSION, STATE, DATA_SOURCES,
-				"core", "leader", "once", "assumption", BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4), LIBRARIES,
-				ENTRANCES)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, KEYS, SUBMISSION, STATE,
+				DATA_SOURCES, "core", "leader", "once", "assumption", BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
+				LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -401,6 +403,7 @@ class ArchitectureTests {
 		layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
 		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root");
+		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root");
 		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, "root", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
 		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing");
@@ -411,7 +414,7 @@ class ArchitectureTests {
 				.mayOnlyAccessLayers(REPORT, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing", "internal");
 		}
 		// No backend: its library may be absent at run time
-		layers = layers.whereLayer("core").mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
+		layers = layers.whereLayer("core").mayOnlyAccessLayers(KEYS, REPORT, "backend", "root", "fencing", "internal");
 		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing", "internal");
 		for (String feature : List.of("once", "assumption")) {
 			layers = layers.whereLayer(feature)
@@ -439,7 +442,7 @@ class ArchitectureTests {
 				below.add("backend"); // it decorates the stores
 			}
 			if (entrance.equals("annotation")) {
-				below.add(SUBMISSION);
+				below.addAll(List.of(SUBMISSION, KEYS));
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);

@@ -1,12 +1,13 @@
 package org.lockspring.core;
 
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.keys.KeysInTwoStores;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -21,17 +22,20 @@ final class SharedKeys {
 
 	private final LockBackends backends;
 
-	/** Recent keys of readers, if locks in CORRECTNESS are kept elsewhere. */
-	private final Set<String> keys = ConcurrentHashMap.newKeySet();
+	/** The recent readers, if locks in CORRECTNESS are kept elsewhere. */
+	private final @Nullable KeysInTwoStores readers;
 
 	SharedKeys(LockBackends backends) {
 		this.backends = backends;
+		this.readers = KeysInTwoStores
+			.of(backends.efficiency(), backends.correctness(), backends.transactions() != null, MAX_KEYS)
+			.orElse(null);
 	}
 
 	/** Check a request that is about to be sent. */
 	void admit(LockRequest request, Reporter reporter) {
 		check(request, request.key());
-		if (request.shared() && hasOtherStore()) {
+		if (request.shared() && this.readers != null) {
 			reporter.report(new Report(Risk.READERS_IN_OTHER_STORE, false, "lock.efficiency.backend",
 					"a lock is shared, but locks in CORRECTNESS are in another store, where they do not exclude "
 							+ "readers. This instance refuses such a writer, and cannot see those of other instances",
@@ -45,10 +49,11 @@ final class SharedKeys {
 		if (request.shared()) {
 			checkReader(request, key);
 		}
-		else if (request.mode() == LockMode.CORRECTNESS && this.keys.contains(key)) {
-			throw new InvalidLockDefinitionException("Lock " + request.description(),
-					"it is in CORRECTNESS, and its shared holders are in the store for EFFICIENCY, so they would not exclude each other",
-					"Set lock.efficiency.backend and lock.correctness.backend to the same store, or use EFFICIENCY for this lock");
+		else if (request.mode() == LockMode.CORRECTNESS && this.readers != null) {
+			// Whatever lock.on-mistake says: a reader has no mode in which this works
+			this.readers.conflict(key, request).ifPresent((conflict) -> {
+				throw conflict.on("This refuses lock " + request.description()).refusal();
+			});
 		}
 	}
 
@@ -59,18 +64,9 @@ final class SharedKeys {
 					"it is shared, and the backend '" + backend.name() + "' has no shared locks",
 					"Set lock.efficiency.backend to 'redis' or 'jdbc', or in tests to 'memory'");
 		}
-		if (hasOtherStore()) {
-			if (this.keys.size() >= MAX_KEYS) {
-				this.keys.clear();
-			}
-			this.keys.add(key);
+		if (this.readers != null) {
+			this.readers.remember(key, request);
 		}
-	}
-
-	private boolean hasOtherStore() {
-		LockBackend correctness = this.backends.correctness();
-		return this.backends.transactions() != null
-				|| (correctness != null && !correctness.equals(this.backends.efficiency()));
 	}
 
 }
