@@ -162,7 +162,7 @@ class ArchitectureTests {
 	 */
 	private static final Set<String> EVENTS = Set.of("CacheRepair#apply", "Campaign#awaitDecision",
 			"FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon", "HeldLease#endKeeping",
-			"HeldLease#publish", "HeldLease#released", "LeaderElection#failed", "LeaderElection#revoke",
+			"LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed", "LeaderElection#revoke",
 			"LeaseObservers#call", "LettuceCommands#failed", "LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",

@@ -6,7 +6,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 import org.apache.commons.logging.Log;
@@ -20,23 +19,18 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.WatchedLease;
 
-import org.springframework.core.NestedExceptionUtils;
-
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what
- * happens to it; this class tells the application. Calls that enter the lock again share
- * the lease. The last one to leave releases the lock.
+ * happens to it; {@link LeaseLoss} tells the application. Calls that enter the lock again
+ * share the lease, and the last one to leave starts its {@link LeaseRelease}.
  */
 final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, UsedLease, LockLines.Holding {
 
 	private static final Log logger = LogFactory.getLog(HeldLease.class);
-
-	private static final CompletableFuture<Void> DONE = CompletableFuture.allOf();
 
 	private final LockEngine engine;
 
@@ -50,21 +44,13 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	private final String thread;
 
-	private final long acquiredAt;
-
 	private volatile @Nullable Consumer<LeaseEvent> observer;
 
-	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
+	private final LeaseLoss loss;
 
-	/** Whether the lease ended without an answer of the store that explains the loss. */
-	private volatile boolean unexplained;
-
-	private volatile @Nullable LockLostException explanation;
+	private final LeaseRelease release;
 
 	private volatile boolean closed;
-
-	/** When its minHold ends; {@code null} unless the shutdown has ended the lease. */
-	private volatile @Nullable Long forsaken;
 
 	private final AtomicInteger holders = new AtomicInteger(1);
 
@@ -80,20 +66,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	private final TokenUse tokenUse;
 
-	/** Whether a resource has refused the fencing token. */
-	private volatile boolean stale;
-
-	/** Whether the entry was in doubt, or a failure may mean that it is gone. */
-	private volatile boolean doubted;
-
-	private final AtomicLong commits = new AtomicLong();
-
-	private volatile boolean fenced;
-
 	private volatile @Nullable RuntimeException refusal;
-
-	/** {@code null} unless a loss interrupts the critical sections. */
-	private final @Nullable SectionThreads threads;
 
 	private final Turns turns = new Turns();
 
@@ -115,15 +88,19 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 		this.token = token;
 		this.tokenUse = new TokenUse(engine.reporter());
 		this.thread = thread;
-		this.acquiredAt = acquiredAt;
-		this.threads = (engine.settings().onLoss() == OnLoss.INTERRUPT) ? new SectionThreads() : null;
+
+		this.loss = new LeaseLoss(engine, request, name, token, acquiredAt, (event) -> {
+			extended(null, null);
+			report(event);
+		});
+		this.release = new LeaseRelease(engine, this, this.loss);
 	}
 
 	/** Begin to report the life of the lease. A permit that is not needed has none. */
 	void observe(Consumer<LeaseEvent> observer) {
 		observer.accept(LeaseEvent.ACQUIRED);
 		this.observer = observer;
-		if (this.loss.isDone()) {
+		if (this.loss.isLost()) {
 			observer.accept(LeaseEvent.LOST);
 		}
 	}
@@ -199,7 +176,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public boolean isValid() {
-		return !this.closed && !this.loss.isDone() && this.engine.lines().remaining(this) > 0;
+		return !this.closed && !this.loss.isLost() && this.engine.lines().remaining(this) > 0;
 	}
 
 	@Override
@@ -226,7 +203,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 		}
 		if (!isValid()) {
 			lose(Ownership.HELD, Runnable::run);
-			LockLostException lost = this.loss.join();
+			LockLostException lost = loss().join();
 			throw new LockLostException(String.valueOf(lost.getMessage()), lost);
 		}
 	}
@@ -262,23 +239,23 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public void forsaken(long minHoldEnd) {
-		this.forsaken = minHoldEnd;
+		this.release.forsaken(minHoldEnd);
 	}
 
 	@Override
 	public CompletableFuture<LockLostException> loss() {
-		return this.loss;
+		return this.loss.future();
 	}
 
 	@Override
 	public boolean trustsEntry() {
-		return !this.doubted && !this.stale && !this.loss.isDone() && this.refusal == null;
+		return this.loss.isBeyondDoubt() && this.refusal == null;
 	}
 
 	@Override
 	public boolean isConfirmed() {
 		// Only one holder may use the entry: this one before it has left, or the next one
-		this.doubted = true;
+		this.loss.doubt();
 		if (this.closed) {
 			return false;
 		}
@@ -293,53 +270,13 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public void lose(RuntimeException cause) {
-		lose((cause instanceof LockLostException lost) ? lost
-				: new LockLostException("Lock %s was lost: %s".formatted(description(), cause.getMessage()), cause),
-				Runnable::run);
+		this.loss.lose(cause);
 		this.engine.lines().leave(this, this.entry, false);
 	}
 
 	@Override
 	public void lose(Ownership found, Executor executor) {
-		if (!this.loss.isDone()) {
-			this.unexplained = found == Ownership.HELD;
-			lose(lost(found), executor);
-		}
-	}
-
-	private void lose(LockLostException lost, Executor executor) {
-		if (this.loss.complete(lost)) {
-			extended(null, null);
-			report((this.stale || lost.getCause() instanceof StaleFencingTokenException) ? LeaseEvent.STALE
-					: LeaseEvent.LOST);
-			if (this.threads != null) {
-				this.threads.interrupt();
-			}
-			executor.execute(() -> publish(lost));
-		}
-	}
-
-	private void publish(LockLostException lost) {
-		try {
-			this.engine.losses()
-				.accept(new LockLostEvent(key(), this.name, mode(), comparedToken(), this.request.caller(), lost));
-		}
-		catch (RuntimeException | Error ex) {
-			logger.warn("A listener failed on the loss of lock " + LockRequest.describe(key()), ex);
-		}
-	}
-
-	private LockLostException lost(Ownership found) {
-		long heldMillis = Duration.ofNanos(this.engine.scheduler().now() - this.acquiredAt).toMillis();
-		String what = switch (found) {
-			case TAKEN -> "it ended and another holder has it now";
-			case EXPIRED -> "its entry expired or was removed from the store";
-			case HELD -> "its ttl has expired";
-		};
-		String remedy = (heldMillis >= ttl().toMillis() && !this.request.autoRenew())
-				? ". Give it a ttl that is longer than its critical section, or renew it" : "";
-		return new LockLostException("Lock %s was lost while held: %s (held %d ms, ttl %d ms)%s"
-			.formatted(description(), what, heldMillis, ttl().toMillis(), remedy));
+		this.loss.lose(found, executor);
 	}
 
 	@Override
@@ -354,21 +291,16 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	@Override
 	public void committed(boolean fenced) {
-		this.commits.incrementAndGet();
-		this.fenced = fenced;
+		this.tokenUse.committed(fenced);
 	}
 
 	@Override
 	public long commits() {
-		return this.commits.get();
+		return this.tokenUse.commits();
 	}
 
-	/**
-	 * Return whether a fenced transaction contains all that the critical section did. The
-	 * commit of one of several transactions says nothing about what followed it.
-	 */
 	boolean isFenced() {
-		return this.fenced;
+		return this.tokenUse.isFenced();
 	}
 
 	// Critical sections
@@ -401,16 +333,11 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	CurrentLock.Scope beginSection() {
 		CurrentLock.Scope binding = CurrentLock.bind(this);
 		Turns.Presence presence = this.turns.enter(true);
-		SectionThreads interrupted = this.threads;
-		if (interrupted != null) {
-			interrupted.begin();
-		}
+		CurrentLock.Scope interruption = this.loss.interrupting();
 		return () -> {
 			binding.close();
 			presence.close();
-			if (interrupted != null) {
-				interrupted.end();
-			}
+			interruption.close();
 		};
 	}
 
@@ -436,12 +363,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	/** Note the failure of the critical section. */
 	void failed(Throwable failure) {
-		if (failure instanceof StaleFencingTokenException) {
-			this.stale = true;
-		}
-		else if (NestedExceptionUtils.getRootCause(failure) instanceof StaleFencingTokenException) {
-			this.doubted = true;
-		}
+		this.loss.failed(failure);
 	}
 
 	// Re-entry and release
@@ -468,7 +390,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 
 	/** Return whether another critical section could commit under the lease. */
 	boolean isUsable() {
-		return isValid() && !this.stale && this.refusal == null;
+		return isValid() && !this.loss.isStale() && this.refusal == null;
 	}
 
 	/** Count minHold, and a ttl that is not renewed, from now on. */
@@ -476,15 +398,15 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 		this.engine.lines().extend(this, this.request.autoRenew() ? null : ttl(), this.request.minHold());
 	}
 
-	/** Leave the lease without waiting for a release. */
-	void letGo() {
-		var unused = drop();
+	/** As {@link #leaveNow}, for a caller that does not wait for the release. */
+	void leaveNowWithoutWaiting() {
+		var unused = leaveNow();
 	}
 
-	/** Leave the lease, and do not keep the lock for its minHold. */
-	void discard() {
+	/** As {@link #leaveNowWithoutWaiting}, and the lock does not stay for its minHold. */
+	void leaveNowWithoutMinHold() {
 		this.engine.lines().extend(this, null, Duration.ZERO);
-		letGo();
+		leaveNowWithoutWaiting();
 	}
 
 	LockScheduler scheduler() {
@@ -514,22 +436,22 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	 * a participant keeps it.
 	 * @return the loss to report to this holder; {@code null} if there is none
 	 */
-	@Nullable LockLostException leave() {
+	@Nullable LockLostException leaveSection() {
 		try {
 			left();
 		}
 		catch (RuntimeException ex) {
 			lose(ex);
 		}
-		leaveRetained();
+		leaveUnlessKept();
 		return reportedLoss();
 	}
 
-	/** Leave the lease outside of a critical section. */
-	void leaveRetained() {
+	/** Leave the lease. A participant may keep the lock of the last holder. */
+	void leaveUnlessKept() {
 		boolean last = this.holders.getAndUpdate((count) -> (count > 1) ? count - 1 : count) == 1;
 		if (last && !isKept()) {
-			drop().join();
+			leaveNow().join();
 		}
 	}
 
@@ -543,7 +465,7 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	}
 
 	private void endKeeping() {
-		drop().join();
+		leaveNow().join();
 		LockLostException lost = reportedLoss();
 		if (lost != null) {
 			logger.warn(lost.getMessage());
@@ -554,13 +476,13 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	 * Leave the lease without asking the participants. The last holder releases the lock.
 	 * @return completes normally when the caller can go on
 	 */
-	CompletableFuture<Void> drop() {
-		return (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) ? releaseLock() : DONE;
+	CompletableFuture<Void> leaveNow() {
+		return (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) ? releaseLock()
+				: CompletableFuture.allOf();
 	}
 
 	private @Nullable LockLostException reportedLoss() {
-		LockLostException explained = this.explanation;
-		return (explained != null) ? explained : this.closed ? this.loss.getNow(null) : null;
+		return this.loss.explained().orElse(this.closed ? loss().getNow(null) : null);
 	}
 
 	/**
@@ -585,101 +507,15 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 	 * does a caller that may repeat its call on another instance.
 	 */
 	private CompletableFuture<Void> releaseLock() {
-		// Clients give up the requests of an interrupted thread
-		boolean interrupt = Thread.interrupted();
-		boolean backlog = this.engine.lines().beginRelease();
-		try {
-			this.closed = true;
-			reportToken();
-			extended(null, null);
-			LockLines.Departure departure = this.engine.lines().leave(this, this.entry, this.uses.get() > 0);
-			if (departure.late()) {
-				lose(Ownership.HELD, Runnable::run);
-			}
-			if (departure.handedOver()) {
-				report(LeaseEvent.HANDED_OVER);
-			}
-			CompletableFuture<Void> explained = this.unexplained ? explainLoss() : DONE;
-			Long minHoldEnd = departure.late() ? this.forsaken : null;
-			// The entry of a forsaken lease is still there, unless it must stay anyway
-			boolean left = minHoldEnd != null && (this.uses.get() == 0 || minHoldEnd <= this.engine.scheduler().now());
-			CompletableFuture<Ownership> answer = left ? LockLines.call(this.entry::release).toCompletableFuture()
-					: departure.answer();
-			boolean awaited = (mode() == LockMode.CORRECTNESS && !isFenced()) || answer.isDone() || backlog || left
-					|| (this.withdrawn && this.request.minHold().compareTo(Duration.ZERO) > 0);
-			CompletableFuture<Void> ended = whenAnswered(answer, (found, ex) -> released(found, ex, awaited));
-			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);
-		}
-		finally {
-			this.engine.lines().endRelease();
-			if (interrupt) {
-				Thread.currentThread().interrupt();
-			}
-		}
-	}
-
-	private void reportToken() {
-		if (this.uses.get() > 0 && mode() == LockMode.CORRECTNESS && !this.loss.isDone() && !this.tokenUse.isUsed()) {
+		boolean used = this.uses.get() > 0;
+		if (used && mode() == LockMode.CORRECTNESS && !this.tokenUse.isUsed() && isValid()) {
 			report(LeaseEvent.TOKEN_UNUSED);
 			this.tokenUse.reportUnused(this.request);
 		}
-	}
-
-	/**
-	 * Ask the store whether another holder has the lock that this one has lost. If there
-	 * is no entry, the lock may have been released by now, which explains nothing.
-	 */
-	private CompletableFuture<Void> explainLoss() {
-		return whenAnswered(LockLines.call(this.entry::release).toCompletableFuture(), (found, ex) -> {
-			if (ex != null) {
-				logger.debug("The loss of lock " + description() + " cannot be explained", ex);
-			}
-			this.explanation = (found == Ownership.TAKEN) ? lost(found) : null;
-		});
-	}
-
-	/**
-	 * Handle the answer to a release. Bad news is logged and published, which must not
-	 * happen on a thread of the store's client.
-	 */
-	private CompletableFuture<Void> whenAnswered(CompletableFuture<Ownership> answer,
-			BiConsumer<@Nullable Ownership, @Nullable Throwable> handler) {
-		boolean here = answer.isDone();
-		CompletableFuture<Void> handled = new CompletableFuture<>();
-		this.engine.lines().beginRelease();
-		var unused = answer.whenComplete((found, ex) -> {
-			Executor executor = (here || found == Ownership.HELD) ? Runnable::run : this.engine.scheduler();
-			executor.execute(() -> {
-				try {
-					handler.accept(found, (ex != null) ? LockLines.cause(ex) : null);
-				}
-				finally {
-					this.engine.lines().endRelease();
-					handled.complete(null);
-				}
-			});
-		});
-		return handled;
-	}
-
-	/**
-	 * Report the answer to the release, which may reveal that the lock had been lost.
-	 * @param awaited whether the caller reports such a loss
-	 */
-	private void released(@Nullable Ownership found, @Nullable Throwable failure, boolean awaited) {
-		if (failure != null) {
-			logger
-				.warn("Lock %s could not be released yet. It is free when the store answers again, or after its ttl: %s"
-					.formatted(description(), failure.getMessage()));
-		}
-		else if (found != null && found != Ownership.HELD && !this.loss.isDone()) {
-			lose(found, Runnable::run);
-			if (!awaited) {
-				logger.warn(this.loss.join().getMessage());
-			}
-			return;
-		}
-		report(this.stale ? LeaseEvent.STALE : LeaseEvent.RELEASED);
+		this.closed = true;
+		extended(null, null);
+		return this.release.run(used, (mode() == LockMode.CORRECTNESS && !isFenced())
+				|| (this.withdrawn && this.request.minHold().compareTo(Duration.ZERO) > 0));
 	}
 
 	private String description() {

@@ -157,7 +157,7 @@ final class LockedSection {
 			if (failure != null) {
 				held.failed(failure);
 			}
-			LockLostException lost = held.leave();
+			LockLostException lost = held.leaveSection();
 			if (outcome != null) {
 				outcome = explain(held, outcome, this.commitsBefore[i]);
 				suppress(lost, outcome);

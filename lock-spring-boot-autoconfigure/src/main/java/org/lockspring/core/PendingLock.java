@@ -95,7 +95,7 @@ final class PendingLock {
 	CompletableFuture<?> giveBack() {
 		HeldLease granted = this.lease;
 		this.lease = null;
-		return (granted != null) ? granted.drop() : CompletableFuture.allOf();
+		return (granted != null) ? granted.leaveNow() : CompletableFuture.allOf();
 	}
 
 	/**
@@ -108,7 +108,7 @@ final class PendingLock {
 			this.attempt.end(null);
 		}
 		if (this.lease != null) {
-			return take().drop();
+			return take().leaveNow();
 		}
 		if (this.announced) {
 			this.announced = false;

@@ -139,12 +139,12 @@ final class ReactiveKeptLeases {
 	/** Leave a lease whose critical section never ran. */
 	void discard(HeldLease lease) {
 		if (of(lease.key()).remove(lease)) {
-			lease.drop().join();
+			lease.leaveNow().join();
 		}
 	}
 
 	void release(HeldLease lease) {
-		LockLostException lost = of(lease.key()).remove(lease) ? lease.leave() : null;
+		LockLostException lost = of(lease.key()).remove(lease) ? lease.leaveSection() : null;
 		if (lost != null) {
 			logger.warn(lost.getMessage());
 		}

@@ -32,7 +32,7 @@ public final class ReactiveRetriedCall {
 		return Flux.usingWhen(Mono.fromSupplier(RetriedCall::new),
 				(call) -> Flux.from(retrying).contextWrite((context) -> context.put(new Key(method), call)),
 				(call) -> Flux.fromIterable(call.finish())
-					.concatMap((lease) -> ReactiveCaller.blocking(lease::letGo, lease.scheduler())));
+					.concatMap((lease) -> ReactiveCaller.blocking(lease::leaveNowWithoutWaiting, lease.scheduler())));
 	}
 
 	/**

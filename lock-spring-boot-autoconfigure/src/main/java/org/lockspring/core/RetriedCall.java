@@ -92,11 +92,11 @@ public final class RetriedCall {
 				usable.add(lease);
 			}
 			else {
-				lease.discard();
+				lease.leaveNowWithoutMinHold();
 			}
 		}
 		if (!put(usable)) {
-			usable.forEach(HeldLease::letGo);
+			usable.forEach(HeldLease::leaveNowWithoutWaiting);
 			return List.of();
 		}
 		return usable;
@@ -117,7 +117,7 @@ public final class RetriedCall {
 			if (leases.contains(lease)) {
 				lease.restart();
 			}
-			lease.letGo();
+			lease.leaveNowWithoutWaiting();
 		}
 		return leases;
 	}
@@ -156,7 +156,7 @@ public final class RetriedCall {
 	 */
 	public void end() {
 		unbind();
-		finish().forEach(HeldLease::leaveRetained);
+		finish().forEach(HeldLease::leaveUnlessKept);
 	}
 
 }

@@ -178,7 +178,7 @@ final class Sections {
 		}
 		catch (Throwable ex) {
 			lease.failed(ex);
-			lease.drop().join();
+			lease.leaveNow().join();
 			throw ex;
 		}
 	}

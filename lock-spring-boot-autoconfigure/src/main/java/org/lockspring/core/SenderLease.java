@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -31,8 +30,6 @@ final class SenderLease implements ManagedLease, WatchedLease {
 	private final FencingToken token;
 
 	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
-
-	private final AtomicLong commits = new AtomicLong();
 
 	private final List<? extends LeaseParticipant> participants;
 
@@ -176,12 +173,12 @@ final class SenderLease implements ManagedLease, WatchedLease {
 
 	@Override
 	public void committed(boolean fenced) {
-		this.commits.incrementAndGet();
+		this.tokenUse.committed(fenced);
 	}
 
 	@Override
 	public long commits() {
-		return this.commits.get();
+		return this.tokenUse.commits();
 	}
 
 	@Override

@@ -8,14 +8,18 @@ import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
-/** Whether the fencing token of one lease protects anything. */
+/** What the fencing token of one lease has protected. */
 final class TokenUse {
 
 	private final Reporter reporter;
 
 	private final AtomicLong uses = new AtomicLong();
 
+	private final AtomicLong commits = new AtomicLong();
+
 	private volatile boolean read;
+
+	private volatile boolean fenced;
 
 	TokenUse(Reporter reporter) {
 		this.reporter = reporter;
@@ -43,6 +47,23 @@ final class TokenUse {
 
 	boolean isUsed() {
 		return this.uses.get() > 0;
+	}
+
+	void committed(boolean fenced) {
+		this.commits.incrementAndGet();
+		this.fenced = fenced;
+	}
+
+	long commits() {
+		return this.commits.get();
+	}
+
+	/**
+	 * Return whether a fenced transaction contains all that the critical section did. The
+	 * commit of one of several transactions says nothing about what followed it.
+	 */
+	boolean isFenced() {
+		return this.fenced;
 	}
 
 	/** Return a check that reports a call during which nobody has used the token. */

@@ -146,7 +146,7 @@ final class Waiter implements LockLines.Waiting {
 	private void releaseUnused() {
 		HeldLease granted = Objects.requireNonNull(this.lease);
 		this.engine.scheduler().execute(() -> {
-			var unused = granted.drop();
+			var unused = granted.leaveNow();
 		});
 	}
 

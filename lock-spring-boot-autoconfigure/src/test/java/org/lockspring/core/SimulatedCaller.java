@@ -204,7 +204,7 @@ final class SimulatedCaller {
 			this.simulation.rules.require(inner.isDone(), "%s re-enters its lock without waiting", this);
 			// Unlike the section, the lease never blocks the only thread of the
 			// simulation
-			var unused = ((HeldLease) inner.get().lease()).drop();
+			var unused = ((HeldLease) inner.get().lease()).leaveNow();
 			this.simulation.rules.require(this.lease.isValid(), "%s keeps the lock after an inner section", this);
 		}
 	}
@@ -248,7 +248,7 @@ final class SimulatedCaller {
 	private void leave() {
 		if (!this.closed) {
 			this.closed = true;
-			var unused = this.lease.drop().thenRun(this.next);
+			var unused = this.lease.leaveNow().thenRun(this.next);
 		}
 	}
 

@@ -1,0 +1,176 @@
+package org.lockspring.core;
+
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLostException;
+import org.lockspring.LockRequest;
+import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StaleFencingTokenException;
+
+import org.springframework.core.NestedExceptionUtils;
+
+/** Whether one lease was lost or is in doubt, and who learns of that. */
+final class LeaseLoss {
+
+	private static final Log logger = LogFactory.getLog("org.lockspring.core.HeldLease");
+
+	private final LockEngine engine;
+
+	private final LockRequest request;
+
+	private final String name;
+
+	private final @Nullable FencingToken token;
+
+	private final long acquiredAt;
+
+	private final Consumer<LeaseEvent> lease;
+
+	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
+
+	/** {@code null} unless a loss interrupts the critical sections. */
+	private final @Nullable SectionThreads threads;
+
+	/** Whether the lease ended without an answer of the store that explains the loss. */
+	private volatile boolean unexplained;
+
+	private volatile @Nullable LockLostException explanation;
+
+	/** Whether a resource has refused the fencing token. */
+	private volatile boolean stale;
+
+	/** Whether the entry was in doubt, or a failure may mean that it is gone. */
+	private volatile boolean doubted;
+
+	/**
+	 * Create the state of a valid lease.
+	 * @param lease is the first to learn of the loss
+	 */
+	LeaseLoss(LockEngine engine, LockRequest request, String name, @Nullable FencingToken token, long acquiredAt,
+			Consumer<LeaseEvent> lease) {
+		this.engine = engine;
+		this.request = request;
+		this.name = name;
+		this.token = token;
+		this.acquiredAt = acquiredAt;
+		this.lease = lease;
+		this.threads = (engine.settings().onLoss() == OnLoss.INTERRUPT) ? new SectionThreads() : null;
+	}
+
+	CompletableFuture<LockLostException> future() {
+		return this.loss;
+	}
+
+	boolean isLost() {
+		return this.loss.isDone();
+	}
+
+	boolean isStale() {
+		return this.stale;
+	}
+
+	boolean isBeyondDoubt() {
+		return !this.doubted && !this.stale && !isLost();
+	}
+
+	void doubt() {
+		this.doubted = true;
+	}
+
+	/** Note the failure of a critical section. */
+	void failed(Throwable failure) {
+		if (failure instanceof StaleFencingTokenException) {
+			this.stale = true;
+		}
+		else if (NestedExceptionUtils.getRootCause(failure) instanceof StaleFencingTokenException) {
+			this.doubted = true;
+		}
+	}
+
+	/** Let a loss interrupt this thread until the scope is closed, if that is set. */
+	CurrentLock.Scope interrupting() {
+		if (this.threads == null) {
+			return () -> {
+			};
+		}
+		this.threads.begin();
+		return this.threads::end;
+	}
+
+	void lose(RuntimeException cause) {
+		lose((cause instanceof LockLostException lost) ? lost
+				: new LockLostException(
+						"Lock %s was lost: %s".formatted(this.request.description(), cause.getMessage()), cause),
+				Runnable::run);
+	}
+
+	void lose(Ownership found, Executor executor) {
+		if (!isLost()) {
+			this.unexplained = found == Ownership.HELD;
+			lose(lost(found), executor);
+		}
+	}
+
+	private void lose(LockLostException lost, Executor executor) {
+		if (this.loss.complete(lost)) {
+			this.lease.accept((this.stale || lost.getCause() instanceof StaleFencingTokenException) ? LeaseEvent.STALE
+					: LeaseEvent.LOST);
+			if (this.threads != null) {
+				this.threads.interrupt();
+			}
+			executor.execute(() -> publish(lost));
+		}
+	}
+
+	boolean isUnexplained() {
+		return this.unexplained;
+	}
+
+	/**
+	 * Note what the store has found after the loss. If there is no entry, the lock may
+	 * have been released by now, which explains nothing.
+	 */
+	void explain(@Nullable Ownership found) {
+		this.explanation = (found == Ownership.TAKEN) ? lost(found) : null;
+	}
+
+	Optional<LockLostException> explained() {
+		return Optional.ofNullable(this.explanation);
+	}
+
+	private void publish(LockLostException lost) {
+		try {
+			this.engine.losses()
+				.accept(new LockLostEvent(this.request.key(), this.name, this.request.mode(), this.token,
+						this.request.caller(), lost));
+		}
+		catch (RuntimeException | Error ex) {
+			logger.warn("A listener failed on the loss of lock " + LockRequest.describe(this.request.key()), ex);
+		}
+	}
+
+	private LockLostException lost(Ownership found) {
+		long ttlMillis = Objects.requireNonNull(this.request.ttl()).toMillis();
+		long heldMillis = Duration.ofNanos(this.engine.scheduler().now() - this.acquiredAt).toMillis();
+		String what = switch (found) {
+			case TAKEN -> "it ended and another holder has it now";
+			case EXPIRED -> "its entry expired or was removed from the store";
+			case HELD -> "its ttl has expired";
+		};
+		String remedy = (heldMillis >= ttlMillis && !this.request.autoRenew())
+				? ". Give it a ttl that is longer than its critical section, or renew it" : "";
+		return new LockLostException("Lock %s was lost while held: %s (held %d ms, ttl %d ms)%s"
+			.formatted(this.request.description(), what, heldMillis, ttlMillis, remedy));
+	}
+
+}
