@@ -338,12 +338,18 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 			binding.close();
 			presence.close();
 			interruption.close();
+			verifyTurns();
 		};
 	}
 
 	@Override
 	public Runnable occupy() {
 		return this.turns.enter(true)::close;
+	}
+
+	@Override
+	public void verifyTurns() {
+		this.turns.verify();
 	}
 
 	Turns turns() {

@@ -17,9 +17,11 @@ import org.springframework.core.task.TaskDecorator;
  * exclude each other, unless they request the same lock themselves.
  * <p>
  * Such a request waits until the submitter and other such tasks have left the lock. They
- * may be waiting for the task in turn, so it also goes on, with a WARN, if they block on
- * a future. It goes on as a mistake ({@code lock.on-mistake}) if they are idle for one
- * second, or work for longer than that and the request's wait time.
+ * may be waiting for the task in turn, so it also goes on if they block on one future for
+ * a second, and at once where they have waited for such a task before. If the end of the
+ * task does not end their wait, that is a mistake ({@code lock.on-mistake}), and with
+ * {@code fail} they cannot commit. It is a mistake of the task if they are idle in
+ * another way for one second, or work for longer than that and the request's wait time.
  * <p>
  * Set it on an executor, and not on a scheduler: only the first run of a task has the
  * leases. A task that is rejected or discarded keeps its locks until it is

@@ -1,11 +1,12 @@
 package org.lockspring.core;
 
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.report.Risk;
 
 /**
  * Gives the own lock of a task its meaning, although {@link LeaseTaskDecorator} has
@@ -13,10 +14,9 @@ import org.lockspring.internal.report.Risk;
  */
 final class TaskLocks {
 
-	private static final String REMEDY = "Run the task on an executor without LeaseTaskDecorator, so that it waits for "
-			+ "the lock. If its submitter waits for the task, remove the task's own lock instead";
-
 	private final LockEngine engine;
+
+	private final Map<Integer, Boolean> places = new ConcurrentHashMap<>();
 
 	TaskLocks(LockEngine engine) {
 		this.engine = engine;
@@ -24,43 +24,32 @@ final class TaskLocks {
 
 	/** Called before a caller re-enters a lease that is bound to its thread. */
 	void beforeReentry(LockRequest request, HeldLease lease) {
-		Turns.Others others = awaitTurn(request, lease);
+		TaskRequest task = new TaskRequest(request.caller().isEmpty() ? "LockTemplate" : request.caller(),
+				this.engine.reporter(), this.places);
+		Turns.Others others = awaitTurn(task, request, lease);
 		if (others == null) {
 			return;
 		}
-		String subject = request.caller().isEmpty() ? "LockTemplate" : request.caller();
-		String overlap = "it requests a lock that LeaseTaskDecorator has passed to its task, and runs while another "
-				+ "thread is still inside that lock";
-		if (others == Turns.Others.AWAITING) {
-			warn(subject, overlap + ". That thread waits for a future: unless it is the task's, updates can be lost");
-		}
-		else if (others == Turns.Others.OVERDUE) {
-			this.engine.reporter()
-				.report(Risk.TASK_INSIDE_LOCK, subject, overlap + ", so that updates can be lost", REMEDY);
+		if (others == Turns.Others.OVERDUE) {
+			task.report(true, "and runs while another thread is still inside that lock, so that updates can be lost");
 		}
 		// The task may have read data before its turn, and its transaction occupies the
 		// lease too
 		this.engine.participants().forEach((participant) -> participant.entering(lease));
 		if (lease.turns().ofThisThread() > 1) {
-			warn(subject,
-					"it requests a lock that LeaseTaskDecorator has passed to its task, inside a transaction that "
-							+ "may have read data before the submitter's commit");
+			task.report(false, "inside a transaction that may have read data before the submitter's commit");
 		}
 	}
 
-	private Turns.@Nullable Others awaitTurn(LockRequest request, HeldLease lease) {
+	private Turns.@Nullable Others awaitTurn(TaskRequest task, LockRequest request, HeldLease lease) {
 		try {
 			return lease.turns()
-				.await(Objects.requireNonNullElse(request.waitTime(), this.engine.settings().waitTime()));
+				.await(task, Objects.requireNonNullElse(request.waitTime(), this.engine.settings().waitTime()));
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();
 			throw new LockNotAcquiredException("Interrupted while waiting for lock " + request.description(), ex);
 		}
-	}
-
-	private void warn(String subject, String problem) {
-		this.engine.reporter().suspect(Risk.TASK_INSIDE_LOCK, subject, problem, REMEDY);
 	}
 
 }

@@ -3,8 +3,10 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -17,19 +19,23 @@ import org.lockspring.CurrentLock;
  * the same lock itself expects to be alone, so it waits for its turn.
  * <p>
  * It cannot simply wait until the others have left, because one of them may be waiting
- * for the task. Whether it does can only be guessed from its thread.
+ * for the task. If that thread keeps waiting for a future, the task therefore goes on,
+ * and {@link FutureWait} verifies it afterwards.
  */
 final class Turns {
 
-	/** A thread that blocks on one future for this long probably waits for a task. */
-	private static final long AWAITING = Duration.ofMillis(50).toNanos();
-
-	/** A thread that is idle for this long may be waiting for a task in another way. */
+	/** A thread that is idle for this long may be waiting for a task. */
 	private static final long PATIENCE = Duration.ofSeconds(1).toNanos();
 
 	private static final long POLL_INTERVAL = Duration.ofMillis(2).toNanos();
 
 	private final List<Presence> present = new ArrayList<>(2);
+
+	/** The waits during which a task has taken its turn, until they are verified. */
+	private final Set<FutureWait> unverified = new HashSet<>(0);
+
+	/** When a task last got its turn in time. */
+	private long lastTurn = System.nanoTime();
 
 	/**
 	 * Note that the calling thread works under the lease.
@@ -44,6 +50,28 @@ final class Turns {
 
 	private synchronized void leave(Presence presence) {
 		this.present.remove(presence);
+		presence.awaitedBy.forEach(FutureWait::taskEnded);
+		if (!this.present.isEmpty()) {
+			List<Presence> outer = this.present.stream().filter((each) -> each.thread.equals(presence.thread)).toList();
+			if (outer.size() == 1) {
+				outer.get(0).awaitedBy.forEach(FutureWait::sectionEnded);
+			}
+		}
+	}
+
+	/**
+	 * Check that the calling thread has waited for the tasks that have run beside it.
+	 * @throws org.lockspring.InvalidLockDefinitionException if not, and mistakes fail
+	 */
+	void verify() {
+		takeUnverified().forEach(FutureWait::verify);
+	}
+
+	private synchronized List<FutureWait> takeUnverified() {
+		List<FutureWait> own = this.unverified.isEmpty() ? List.of()
+				: this.unverified.stream().filter(FutureWait::isOfThisThread).toList();
+		own.forEach(this.unverified::remove);
+		return own;
 	}
 
 	/** Return how many sections, transactions and turns the calling thread has. */
@@ -57,16 +85,17 @@ final class Turns {
 	 * @return what the other threads were doing; {@code null} if the caller is no task,
 	 * or already has its turn
 	 */
-	@Nullable Others await(Duration waitTime) throws InterruptedException {
+	@Nullable Others await(TaskRequest request, Duration waitTime) throws InterruptedException {
 		Presence task = waitingTask();
 		if (task == null) {
 			return null;
 		}
 		long limit = Math.max(waitTime.toNanos(), PATIENCE);
-		Others others = tryTake(task, limit);
+		long asked = System.nanoTime();
+		Others others = tryTake(task, request, asked, limit);
 		while (others == Others.WORKING) {
 			TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL);
-			others = tryTake(task, limit);
+			others = tryTake(task, request, asked, limit);
 		}
 		return others;
 	}
@@ -84,13 +113,23 @@ final class Turns {
 		return task;
 	}
 
-	private synchronized Others tryTake(Presence task, long limit) {
-		Others others = this.present.stream()
-			.filter((each) -> each.locked)
-			.map((each) -> each.observe(System.nanoTime(), limit))
+	private synchronized Others tryTake(Presence task, TaskRequest request, long asked, long limit) {
+		long now = System.nanoTime();
+		boolean late = Math.min(now - asked, now - this.lastTurn) >= limit;
+		List<Presence> holders = this.present.stream().filter((each) -> each.locked).toList();
+		Others others = holders.stream()
+			.map((each) -> each.observe(request, now, now - asked, late))
 			.max(Comparator.naturalOrder())
 			.orElse(Others.GONE);
 		task.locked = others != Others.WORKING;
+		if (others == Others.AWAITING) {
+			task.awaitedBy = holders.stream().map((each) -> Objects.requireNonNull(each.wait)).toList();
+			task.awaitedBy.forEach((wait) -> wait.turnTaken(request));
+			this.unverified.addAll(task.awaitedBy);
+		}
+		if (others == Others.AWAITING || others == Others.GONE) {
+			this.lastTurn = now;
+		}
 		return others;
 	}
 
@@ -99,7 +138,7 @@ final class Turns {
 
 		GONE,
 
-		/** They wait for a future. */
+		/** They wait for a future, which may be the task's. */
 		AWAITING,
 
 		/** They have not left in time. */
@@ -116,13 +155,14 @@ final class Turns {
 
 		private boolean locked;
 
-		private @Nullable Long observedSince;
-
-		private long idleSince;
+		private @Nullable Long idleSince;
 
 		private @Nullable Object blocker;
 
-		private boolean hasAwaited;
+		private @Nullable FutureWait wait;
+
+		/** For a task: the waits during which it has taken its turn. */
+		private List<FutureWait> awaitedBy = List.of();
 
 		private Presence(boolean locked) {
 			this.locked = locked;
@@ -132,21 +172,27 @@ final class Turns {
 			return this.thread.equals(Thread.currentThread());
 		}
 
-		private Others observe(long now, long limit) {
+		/**
+		 * Look at the thread.
+		 * @param waited how long the task has been watching it
+		 * @param late whether the task's wait time has elapsed
+		 */
+		private Others observe(TaskRequest request, long now, long waited, boolean late) {
 			Thread.State state = this.thread.getState();
 			boolean idle = state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
 			Object current = LockSupport.getBlocker(this.thread);
-			if (this.observedSince == null || !idle || !Objects.equals(current, this.blocker)) {
+			if (this.idleSince == null || !idle || !Objects.equals(current, this.blocker)) {
 				this.idleSince = now;
+				this.blocker = idle ? current : null;
+				// The blocker of a CompletableFuture is a Future too
+				this.wait = (idle && current instanceof Future<?> future) ? new FutureWait(this.thread, future, request)
+						: null;
 			}
-			this.observedSince = Objects.requireNonNullElse(this.observedSince, now);
-			this.blocker = current;
-			// The blocker of a CompletableFuture is a Future too
-			if (current instanceof Future && (this.hasAwaited || now - this.idleSince >= AWAITING)) {
-				this.hasAwaited = true;
-				return Others.AWAITING;
+			long idleFor = now - this.idleSince;
+			if (this.wait == null) {
+				return (late || Math.min(idleFor, waited) >= PATIENCE) ? Others.OVERDUE : Others.WORKING;
 			}
-			return (now - this.idleSince >= PATIENCE || now - this.observedSince >= limit) ? Others.OVERDUE
+			return (!this.wait.isOver() && (late || idleFor >= PATIENCE || this.wait.isKnown())) ? Others.AWAITING
 					: Others.WORKING;
 		}
 

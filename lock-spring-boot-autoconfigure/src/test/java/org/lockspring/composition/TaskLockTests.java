@@ -2,15 +2,19 @@ package org.lockspring.composition;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockMistakes;
@@ -29,6 +33,8 @@ import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /** An {@code @Async} deposit with its own lock, which its submitter has passed to it. */
 @UsesServer("h2")
@@ -77,9 +83,80 @@ class TaskLockTests {
 						.forEach((task) -> task.result().join()));
 			assertThat(wallets.balance()).isEqualTo(180);
 		});
-		assertThat(output.getOut().lines().filter((line) -> line.contains(REPORT))).singleElement()
-			.asString()
-			.contains("WARN", "Wallets#inTransaction", "waits for a future", "remove the task's own lock");
+		assertThat(output).doesNotContain(REPORT);
+	}
+
+	@Tag("slow")
+	@ParameterizedTest
+	@ValueSource(strings = { "get", "allOf", "continued", "decorated by hand" })
+	void submitterThatWaitsForItsTaskInAnyWayIsNotRefused(String way) {
+		this.application.run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			Runnable deposit = () -> wallets.inTransaction(() -> wallets.add(10));
+			Callable<Object> submit = () -> switch (way) {
+				case "get" -> context.getBean(SimpleAsyncTaskExecutor.class).submit(deposit).get();
+				case "allOf" ->
+					CompletableFuture.allOf(Task.start(context, deposit).result(), Task.start(context, () -> {
+					}).result()).join();
+				case "continued" -> Task.start(context, deposit).result().thenApplyAsync(String::valueOf).join();
+				default -> CompletableFuture.runAsync(new LeaseTaskDecorator().decorate(deposit)).join();
+			};
+			for (int call = 0; call < 2; call++) {
+				wallets.inTransaction(() -> {
+					assertThatNoException().isThrownBy(submit::call);
+					wallets.add(1);
+				});
+			}
+
+			assertThat(wallets.balance()).isEqualTo(122);
+			assertThat(LockMistakes.of(context).list()).isEmpty();
+		});
+	}
+
+	@Test
+	void taskWaitsWhileItsSubmitterWaitsForAnotherFuture(CapturedOutput output) {
+		this.application.run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			List<Task> tasks = new ArrayList<>();
+
+			wallets.inTransaction(() -> wallets.add(1, () -> {
+				tasks.add(Task.start(context, () -> wallets.inTransaction(() -> wallets.add(10))));
+				new CompletableFuture<String>().completeOnTimeout("response", 300, TimeUnit.MILLISECONDS).join();
+			}));
+
+			tasks.get(0).result().join();
+			assertThat(wallets.balance()).isEqualTo(111);
+		});
+		assertThat(output).doesNotContain(REPORT);
+	}
+
+	/**
+	 * The other future completes during the task's critical section, or long after it.
+	 */
+	@Tag("slow")
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void submitterThatHasWaitedLongForAnotherFutureCannotCommit(boolean duringTheTask) {
+		this.application.run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			CompletableFuture<String> response = new CompletableFuture<>();
+			List<Task> tasks = new ArrayList<>();
+			Runnable deposit = () -> {
+				wallets.add(10);
+				var unused = duringTheTask ? response.complete("response")
+						: response.completeOnTimeout("response", 2, TimeUnit.SECONDS);
+			};
+
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
+				.isThrownBy(() -> wallets.inTransaction(() -> wallets.add(1, () -> {
+					tasks.add(Task.start(context, () -> wallets.inTransaction(deposit)));
+					response.join();
+				})))
+				.withMessageContaining("waited for something else");
+
+			tasks.get(0).result().join();
+			assertThat(wallets.balance()).isEqualTo(110);
+		});
 	}
 
 	@ParameterizedTest
