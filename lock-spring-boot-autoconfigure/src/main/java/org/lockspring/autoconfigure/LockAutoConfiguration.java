@@ -74,7 +74,7 @@ import org.springframework.util.StringUtils;
 		JdbcLockConfiguration.class, MongoLockConfiguration.class, TransactionLockConfiguration.class,
 		LocalTransactionConfiguration.class, LockRunConfiguration.class, LockMistakeConfiguration.class,
 		DeprecatedPropertiesConfiguration.class, RedissonConfiguration.class, KafkaProtection.class,
-		LockBeanAliases.class })
+		LockBeanAliases.class, EarlyBeans.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

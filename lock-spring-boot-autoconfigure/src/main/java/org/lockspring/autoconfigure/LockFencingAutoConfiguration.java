@@ -19,7 +19,9 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.check.JpaProviderCheck;
 import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
+import org.lockspring.internal.jdbc.JdbcWriteProbe;
 import org.lockspring.internal.jdbc.ReplicaReads;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.runtime.CallbackFailures;
 import org.lockspring.internal.runtime.FencingGuards;
 import org.lockspring.internal.runtime.NamedReleases;
@@ -234,7 +236,7 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		static JpaProviderCheck distributedLockJpaProviderCheck(BeanFactory beanFactory) {
-			return new JpaProviderCheck(beanFactory);
+			return new JpaProviderCheck(Reporter.of(beanFactory));
 		}
 
 	}
@@ -278,6 +280,11 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		ReplicaReads distributedLockReplicaReads(BeanFactory beanFactory) {
 			return new ReplicaReads(beanFactory);
+		}
+
+		@Bean
+		JdbcWriteProbe distributedLockWriteProbe(ObjectProvider<LockTables> tables) {
+			return new JdbcWriteProbe(tables::getObject);
 		}
 
 	}

@@ -58,8 +58,9 @@ final class FutureWait {
 	}
 
 	/** Return whether the thread has been woken, even if it does not run yet. */
+	@SuppressWarnings("ReferenceEquality") // a blocker is an identity
 	boolean isOver() {
-		if (!this.blocker.equals(LockSupport.getBlocker(this.thread))) {
+		if (LockSupport.getBlocker(this.thread) != this.blocker) {
 			return true;
 		}
 		// The blocker of a CompletableFuture would take this thread's interrupt for its

@@ -26,6 +26,9 @@ abstract class InnoDbDialect extends SqlDialect {
 			case CURRENT_SCHEMA -> "SELECT COALESCE(DATABASE(), '')";
 			case IS_REPLICA ->
 				"SHOW VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND Value <> 'OFF'";
+			// INNODB_TRX needs a privilege, and may be 100 ms old
+			case WRITE_COUNTERS ->
+				"SHOW SESSION STATUS WHERE Variable_name REGEXP '^Com_(insert|update|delete|replace|load|truncate)'";
 			case LIMIT -> "LIMIT {rows}";
 			// A duplicate key would take a shared lock, and two callers would deadlock
 			case ROW_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE name = name";

@@ -76,6 +76,7 @@ final class PostgreSqlDialect extends SqlDialect {
 		return switch (text) {
 			case NOW -> "CAST(EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000 AS BIGINT)";
 			case IS_REPLICA -> "SELECT 1 WHERE pg_is_in_recovery()";
+			case HAS_NOT_WRITTEN -> "SELECT 1 WHERE txid_current_if_assigned() IS NULL";
 			case TIME -> "CLOCK_TIMESTAMP()";
 			case TIME_AGO -> "CURRENT_TIMESTAMP - INTERVAL '{seconds}' SECOND";
 			// The planner scans a small table. Only an upsert always uses the index

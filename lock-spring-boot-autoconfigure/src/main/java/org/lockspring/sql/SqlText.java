@@ -179,7 +179,16 @@ public enum SqlText {
 	 * Returns the first name of a run from {@code :first} on. It runs at startup, so it
 	 * should not wait for open transactions, and may see their rows.
 	 */
-	RUN_SELECT_NAME("SELECT name FROM lock_run WHERE name >= :first ORDER BY name {limit}");
+	RUN_SELECT_NAME("SELECT name FROM lock_run WHERE name >= :first ORDER BY name {limit}"),
+
+	/** Returns a row if the transaction has written nothing. Optional. */
+	HAS_NOT_WRITTEN(""),
+
+	/**
+	 * In place of {@link #HAS_NOT_WRITTEN}: returns rows whose last column changes when
+	 * the session writes. Optional.
+	 */
+	WRITE_COUNTERS("");
 
 	private final String standard;
 

@@ -16,6 +16,7 @@ import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TestTransactions;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
@@ -76,7 +77,15 @@ public final class DeferredRelease
 		if (users == null) {
 			return false;
 		}
-		String transaction = users.transactions().get(0).transaction;
+		users.transactions()
+			.stream()
+			.filter((each) -> !each.ofTest)
+			.findFirst()
+			.ifPresent((each) -> reportKept(lease, each.transaction));
+		return true;
+	}
+
+	private void reportKept(ManagedLease lease, @Nullable String transaction) {
 		this.reporter.report(new Report(Risk.LOCK_INSIDE_TRANSACTION, false, TransactionReports.subject(transaction),
 				"a lock ends inside the open transaction, and is kept until that completes. Callers that wait for it "
 						+ "also occupy their connections: they can use up the connection pool, so that the holder of the "
@@ -84,7 +93,6 @@ public final class DeferredRelease
 				"Acquire the lock outside the transaction")
 			.named(transaction)
 			.underLock(lease.key()));
-		return true;
 	}
 
 	@Override
@@ -178,6 +186,9 @@ public final class DeferredRelease
 		private final Thread thread = Thread.currentThread();
 
 		private final @Nullable String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
+
+		/** The application does not have a test's transaction in production. */
+		private final boolean ofTest = TestTransactions.isCurrent();
 
 		private final Runnable vacate;
 

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -37,6 +38,7 @@ import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.WatchedLease;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.transaction.WriteProbe;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
@@ -48,6 +50,7 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Fences every transaction that runs under a lock with a fencing token. The application
@@ -94,7 +97,7 @@ public final class TransactionFence
 
 	private final Reporter reporter = new Reporter();
 
-	private final UnfencedTransactions unfenced = new UnfencedTransactions(this.reporter);
+	private UnfencedTransactions unfenced = new UnfencedTransactions(this.reporter, Optional::empty);
 
 	/**
 	 * Create a fence that never leaves the first claim to the transaction.
@@ -128,6 +131,8 @@ public final class TransactionFence
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.reporter.join(beanFactory);
+		this.unfenced = new UnfencedTransactions(this.reporter,
+				SingletonSupplier.of(() -> beanFactory.getBeanProvider(WriteProbe.class).stream().findFirst()));
 	}
 
 	/**

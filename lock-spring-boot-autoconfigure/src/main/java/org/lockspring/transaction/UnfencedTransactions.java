@@ -1,20 +1,26 @@
 package org.lockspring.transaction;
 
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.TrackedLease;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.transaction.WriteProbe;
 
 import org.springframework.transaction.support.ResourceHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Reports the writing transactions that a CORRECTNESS lock does not protect. */
-record UnfencedTransactions(Reporter reporter) {
+record UnfencedTransactions(Reporter reporter, Supplier<Optional<WriteProbe>> probe) {
 
 	/**
 	 * Follow a transaction that has begun under a lock of the 'transaction' backend. The
@@ -40,13 +46,23 @@ record UnfencedTransactions(Reporter reporter) {
 	 * @param hasGuards whether the application relies on guards at all
 	 */
 	void unguarded(ManagedLease lease, FencedLease fenced, boolean hasGuards) {
-		if (hasGuards && TransactionSynchronizationManager.isSynchronizationActive()) {
+		if (!hasGuards || !TransactionSynchronizationManager.isSynchronizationActive()) {
+			this.reporter.report(describe(lease, false));
+			return;
+		}
+		Optional<BooleanSupplier> writes = TransactionState.status()
+			.filter((status) -> this.reporter.wants(describe(lease, true)))
+			.flatMap((status) -> this.probe.get().map((database) -> database.watch(status)));
+		fenced.checkAtCommit(() -> {
 			// Only the end shows whether its code has read the token
-			fenced.checkAtCommit(() -> report(lease, hasResource() && !TransactionReports.mayBeFencedByHand(lease)));
-		}
-		else {
-			report(lease, false);
-		}
+			Report report = describe(lease, hasResource() && !TransactionReports.mayBeFencedByHand(lease));
+			// Later callbacks may still write
+			writes.ifPresentOrElse((written) -> TransactionState.checkLast(() -> {
+				if (this.reporter.wants(report) && written.getAsBoolean()) {
+					this.reporter.report(report);
+				}
+			}), () -> this.reporter.report(report));
+		});
 	}
 
 	/** Spring Batch, for example, has transactions without any data. */
@@ -57,12 +73,12 @@ record UnfencedTransactions(Reporter reporter) {
 			.anyMatch(ResourceHolder.class::isInstance);
 	}
 
-	private void report(ManagedLease lease, boolean certain) {
-		this.reporter.report(TransactionReports.of(Risk.UNGUARDED_TRANSACTION, certain, lease,
+	private static Report describe(ManagedLease lease, boolean certain) {
+		return TransactionReports.of(Risk.UNGUARDED_TRANSACTION, certain, lease,
 				"no fencing guard watches its data, so a holder that has stalled can still write there",
 				"Declare a JdbcFencingGuard bean for its data source, or name that in lock.fencing.jdbc.data-source, and "
 						+ "create the guard's table. For MongoDB, set lock.fencing.mongodb.enabled=true. In place of JTA, use "
-						+ "a local transaction manager"));
+						+ "a local transaction manager");
 	}
 
 }

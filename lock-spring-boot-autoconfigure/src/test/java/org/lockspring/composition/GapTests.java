@@ -36,7 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.fail;
 
-/** What {@code lock.on-mistake=fail} does with the gaps that docs/limits.md lists. */
+/** What {@code lock.on-mistake=fail} does with the risks that docs/limits.md lists. */
 @UsesServer("h2")
 class GapTests {
 
@@ -55,6 +55,16 @@ class GapTests {
 			assertRefused(call, "add 'Wallets#withoutTransaction' to lock.intended.unguarded-transaction");
 			assertThat(secondBalance()).isEqualTo(100);
 			assertThat(Wallets.reports(context)).filteredOn((report) -> report.contains("no fencing guard")).hasSize(1);
+		});
+	}
+
+	@Test
+	void unguardedTransactionThatOnlyReadsIsNoMistake() {
+		withSecondDatabase().run((context) -> {
+			context.getBean(Wallets.class)
+				.withoutTransaction(() -> inSecondDatabase(context, () -> assertThat(secondBalance()).isEqualTo(100)));
+
+			assertThat(Wallets.reports(context)).noneMatch((report) -> report.contains("no fencing guard"));
 		});
 	}
 

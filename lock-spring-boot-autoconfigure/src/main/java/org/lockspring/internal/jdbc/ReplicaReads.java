@@ -113,7 +113,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 					status.isNewSynchronization() && status.getSuspendedResources() == null));
 	}
 
-	private static @Nullable LazyConnectionDataSourceProxy lazyProxyOf(ConnectionHolder holder) {
+	static @Nullable LazyConnectionDataSourceProxy lazyProxyOf(ConnectionHolder holder) {
 		for (Map.Entry<Object, Object> bound : TransactionSynchronizationManager.getResourceMap().entrySet()) {
 			Object dataSource = holder.equals(bound.getValue()) ? bound.getKey() : null;
 			while (dataSource instanceof DelegatingDataSource wrapper) {

@@ -43,6 +43,8 @@ public final class TransactionState implements TransactionSynchronization, Prior
 	/** The locks under which the transaction writes, until its outcome is known. */
 	private final List<Writer> writers = new ArrayList<>(2);
 
+	private final List<Runnable> checks = new ArrayList<>(0);
+
 	private Phase phase = Phase.OPEN;
 
 	private boolean committed;
@@ -68,9 +70,12 @@ public final class TransactionState implements TransactionSynchronization, Prior
 		innermost.set(new TransactionState(status));
 	}
 
-	/** Note that a transaction has passed its last check. */
+	/** Run the last checks of a transaction, and note that it has passed them. */
 	public static void committing(TransactionExecution transaction) {
-		of(transaction).ifPresent((state) -> state.phase = Phase.COMMITTING);
+		of(transaction).ifPresent((state) -> {
+			state.checks.forEach(Runnable::run);
+			state.phase = Phase.COMMITTING;
+		});
 	}
 
 	/**
@@ -119,6 +124,11 @@ public final class TransactionState implements TransactionSynchronization, Prior
 				&& TransactionSynchronizationManager.isSynchronizationActive() && !isEnding();
 	}
 
+	static boolean isInsideAnother() {
+		TransactionState state = innermost();
+		return state != null && state.outer != null;
+	}
+
 	/** Return whether the innermost transaction commits, or runs its callbacks. */
 	public static boolean isEnding() {
 		TransactionState state = innermost();
@@ -163,6 +173,14 @@ public final class TransactionState implements TransactionSynchronization, Prior
 			}
 		}
 		return found;
+	}
+
+	/**
+	 * Add a check that follows the callbacks of the current transaction, which must have
+	 * a {@link #status()}. Its exception rolls the transaction back.
+	 */
+	public static void checkLast(Runnable check) {
+		current().orElseThrow().checks.add(check);
 	}
 
 	/** Return the status of the current transaction, if its manager has listeners. */
