@@ -448,7 +448,7 @@ class ArchitectureTests {
 				below.add(BOOT);
 			}
 			if (entrance.equals("r2dbc")) {
-				below.add("sql");
+				below.addAll(List.of("sql", STATE));
 			}
 			layers = layers.whereLayer(entrance).mayOnlyAccessLayers(below.toArray(String[]::new));
 		}

@@ -41,6 +41,11 @@ final class EventListeners {
 				|| (followsTransaction(method) && ClassUtils.isPresent(MODULITH, method.type().getClassLoader()));
 	}
 
+	/** Return whether the method handles HTTP requests, as a webhook does. */
+	static boolean isHandler(LockedMethod method) {
+		return annotations(method).isPresent("org.springframework.web.bind.annotation.RequestMapping");
+	}
+
 	/** Report a listener whose record no error handler can keep. */
 	static void checkLateFailure(LockedMethod method, Reporter reporter) {
 		if (isKafkaListener(method) && method.completion() != LockedMethod.Completion.RETURN) {

@@ -23,6 +23,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -152,14 +153,15 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 	}
 
 	/**
-	 * Return the types of the parameters of all locked methods. Creates no bean.
+	 * Return the types of the parameters of all locked methods, except those that only
+	 * {@linkplain RejectDuplicates reject duplicates}. Creates no bean.
 	 * @return the types by the method's name in messages, for example
 	 * {@code OrderService#ship(Order)}
 	 * @throws org.lockspring.InvalidLockDefinitionException if a definition cannot work
 	 */
 	public Map<String, List<ResolvableType>> parameterTypes() {
 		Map<String, List<ResolvableType>> types = new TreeMap<>();
-		methods().forEach((method) -> types.put(method.toString(), method.parameterTypes()));
+		protectingMethods().forEach((method) -> types.put(method.toString(), method.parameterTypes()));
 		return types;
 	}
 
@@ -235,6 +237,11 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		return this.beans.get().values().stream().flatMap(List::stream);
 	}
 
+	/** Return the methods whose locks can protect data. */
+	private Stream<LockedMethod> protectingMethods() {
+		return methods().filter((method) -> !method.onlyRejectsDuplicates());
+	}
+
 	@Override
 	public void afterSingletonsInstantiated() {
 		if (this.postProcessor.mode() == AdviceMode.PROXY) {
@@ -247,8 +254,10 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods());
-		methods().forEach((method) -> EventListeners.checkLateFailure(method, Reporter.of(this.beanFactory)));
-		LockSenderCheck.check(this.beanFactory, methods());
+		Reporter reporter = Reporter.of(this.beanFactory);
+		methods().forEach((method) -> EventListeners.checkLateFailure(method, reporter));
+		protectingMethods().forEach((method) -> LazyResults.check(method.toString(), method.resultType(), reporter));
+		LockSenderCheck.check(this.beanFactory, methods().toList());
 		LockSubmissionCheck.check(this.beanFactory, methods());
 		// A missing template stops the application now, and not at the first call
 		if (!this.beans.get().isEmpty()) {

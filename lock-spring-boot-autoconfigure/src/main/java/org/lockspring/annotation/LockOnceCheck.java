@@ -79,6 +79,13 @@ final class LockOnceCheck {
 					"Remove onBusy = OnBusy.SKIP. A void listener still skips work that is done; one with a result or an "
 							+ "Acknowledgment throws WorkAlreadyDoneException to its error handler");
 		}
+		else if (lock.onBusy() == OnBusy.SKIP && EventListeners.isHandler(method)) {
+			// Not certain, because the client may never repeat a request
+			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
+							+ "can be lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP, and answer WorkAlreadyDoneException with success in an @ExceptionHandler");
+		}
 	}
 
 	/** Runs are remembered by key, and not by method. */

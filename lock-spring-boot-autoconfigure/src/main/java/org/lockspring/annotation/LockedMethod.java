@@ -242,6 +242,17 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		return locks;
 	}
 
+	/** Return whether the method has no lock but that of {@link RejectDuplicates}. */
+	boolean onlyRejectsDuplicates() {
+		return this.locks.isEmpty() && this.senderLocks.isEmpty();
+	}
+
+	/** Return the result with its type arguments; for a suspending function, without. */
+	ResolvableType resultType() {
+		return (this.completion == Completion.COROUTINE) ? ResolvableType.forClass(this.returnType)
+				: ResolvableType.forMethodReturnType(this.method, this.type);
+	}
+
 	/** Return whether a call needs a lock, its own or that of its sender. */
 	boolean isLocked() {
 		return !this.locks.isEmpty() || !this.senderLocks.isEmpty() || this.submission != null;

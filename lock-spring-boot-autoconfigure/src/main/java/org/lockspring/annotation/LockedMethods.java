@@ -17,6 +17,7 @@ import org.lockspring.assumption.DurationScale;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.SoleTransaction;
+import org.lockspring.internal.Submissions;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.submission.Submission;
@@ -157,8 +158,8 @@ final class LockedMethods {
 		}
 		String caller = LockedMethod.name(method, type);
 		String message = resolve(subject + " busyMessage", annotation.busyMessage());
-		LockRequest plain = LockRequest.of("submission:" + caller)
-			.withName("submission:" + caller)
+		LockRequest plain = LockRequest.of(Submissions.name(caller))
+			.withName(Submissions.name(caller))
 			.withCaller(caller)
 			.withWaitTime(Duration.ZERO)
 			.withBusyMessage(message);

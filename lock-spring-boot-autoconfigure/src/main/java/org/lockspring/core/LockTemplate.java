@@ -24,6 +24,7 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.core.SectionRequest.Use;
 import org.lockspring.internal.FailureListener;
 import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -127,7 +128,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		try {
 			if (inTransactions != null
 					&& requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
-				return executeInTransaction(inTransactions, requests, callback);
+				return checked(executeInTransaction(inTransactions, requests, callback), requests, callback);
 			}
 			LockCallback<T, E> work = (this.local != null && LocalCallback.isNeeded(requests))
 					? new LocalCallback<>(this.local, callback) : callback;
@@ -135,11 +136,19 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			section.use();
 			T result = section.call(work);
 			section.leave(null);
-			return result;
+			return checked(result, requests, callback);
 		}
 		catch (RuntimeException ex) {
 			throw failed(ex);
 		}
+	}
+
+	/** The result of a locked method is checked at startup. */
+	private <T extends @Nullable Object> T checked(T result, List<LockRequest> requests, LockCallback<?, ?> callback) {
+		if (result != null && !(callback instanceof MethodCallback<?, ?>)) {
+			LazyResults.checkValue(TokenUse.origin(requests.get(0)), result, this.engine.reporter());
+		}
+		return result;
 	}
 
 	private RuntimeException failed(RuntimeException failure) {

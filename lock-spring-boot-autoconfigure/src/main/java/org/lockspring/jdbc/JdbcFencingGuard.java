@@ -20,6 +20,7 @@ import org.lockspring.fencing.InnerCommits;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
@@ -270,8 +271,19 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
 		claimInTransaction(this.dataSource, resource, token, hasRead);
 		Connection connection = OpenTransaction.connection(this.dataSource);
-		return () -> claimInTransaction(new SingleConnectionDataSource(unwrap(connection), true), resource, token,
-				false);
+		return new OpenClaim() {
+
+			@Override
+			public void run() {
+				claimInTransaction(new SingleConnectionDataSource(unwrap(connection), true), resource, token, false);
+			}
+
+			@Override
+			public boolean keepsSnapshot() {
+				return OpenTransaction.keepsSnapshot(connection);
+			}
+
+		};
 	}
 
 	@Override

@@ -87,6 +87,18 @@ final class OpenTransaction {
 		return Optional.empty();
 	}
 
+	/** Return whether the current transaction is known to be above READ COMMITTED. */
+	static boolean keepsSnapshot(Connection connection) {
+		Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+		try {
+			return ((declared != null) ? declared
+					: connection.getTransactionIsolation()) >= Connection.TRANSACTION_REPEATABLE_READ;
+		}
+		catch (SQLException ex) {
+			return false; // PostgreSQL answers nothing after an error
+		}
+	}
+
 	static boolean isRollbackOnly(DataSource dataSource) {
 		return TransactionSynchronizationManager.getResource(dataSource) instanceof ConnectionHolder bound
 				&& bound.isRollbackOnly();

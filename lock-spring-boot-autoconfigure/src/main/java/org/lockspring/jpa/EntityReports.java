@@ -1,6 +1,7 @@
 package org.lockspring.jpa;
 
 import org.hibernate.engine.spi.EntityEntry;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.internal.report.Report;
@@ -12,9 +13,10 @@ import org.lockspring.internal.report.Risk;
  *
  * @param key the key of the lock
  * @param mode its mode
+ * @param reporter {@code null} if the lock only rejects duplicates
  *
  */
-record EntityReports(String key, LockMode mode, Reporter reporter) {
+record EntityReports(String key, LockMode mode, @Nullable Reporter reporter) {
 
 	/** Return the message for a call that cannot go on with an entity. */
 	String refusal(EntityEntry entry, String cause) {
@@ -63,7 +65,9 @@ record EntityReports(String key, LockMode mode, Reporter reporter) {
 	}
 
 	private void suspect(Risk risk, String subject, String problem, String remedy) {
-		this.reporter.report(new Report(risk, false, subject, problem, remedy).underLock(this.key));
+		if (this.reporter != null) {
+			this.reporter.report(new Report(risk, false, subject, problem, remedy).underLock(this.key));
+		}
 	}
 
 }

@@ -26,6 +26,7 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.EarlyRefresh;
 import org.lockspring.internal.PendingAdvice;
+import org.lockspring.internal.Submissions;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -168,6 +169,7 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	public void locked(LockLease lease) {
 		try {
 			sessions().forEach((session) -> enter(session, lease));
+			watchCallbacks(lease);
 		}
 		catch (RuntimeException ex) {
 			sessions().forEach((session) -> this.cache.end(session, lease));
@@ -215,7 +217,10 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
 		if (beginFailure == null) {
-			CurrentLock.leases().forEach((lease) -> sessions().forEach((session) -> this.cache.begin(session, lease)));
+			for (LockLease lease : CurrentLock.leases()) {
+				sessions().forEach((session) -> this.cache.begin(session, lease));
+				watchCallbacks(lease);
+			}
 		}
 	}
 
@@ -249,8 +254,18 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 		return false;
 	}
 
+	private void watchCallbacks(LockLease lease) {
+		ChangesAfterCommit.watch(lease, () -> sessions().stream().map((session) -> entities(session, lease)).toList(),
+				this.reporter);
+	}
+
 	private ManagedEntities entities(EventSource session, LockLease lease) {
-		return new ManagedEntities(session, new EntityReports(lease.key(), lease.mode(), this.reporter));
+		// A method that only rejects duplicates does not expect its entities to be
+		// protected
+		boolean submission = lease instanceof ManagedLease managed
+				&& managed.request().name().equals(Submissions.name(managed.request().caller()));
+		return new ManagedEntities(session,
+				new EntityReports(lease.key(), lease.mode(), submission ? null : this.reporter));
 	}
 
 	private UnverifiedEntities watch(EventSource session) {

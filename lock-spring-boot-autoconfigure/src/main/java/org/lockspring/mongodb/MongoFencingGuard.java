@@ -8,6 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import com.mongodb.MongoCommandException;
 import com.mongodb.MongoException;
 import com.mongodb.MongoExecutionTimeoutException;
+import com.mongodb.WriteConcern;
+import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoDatabase;
 import org.bson.Document;
 import org.lockspring.InvalidLockDefinitionException;
@@ -22,6 +24,8 @@ import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.CannotAcquireLockException;
@@ -160,8 +164,28 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 	@Override
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
 		MongoDatabase transaction = currentDatabase();
+		checkWriteConcern(transaction.getName());
 		claim(transaction, resource, token);
 		return () -> claim(transaction, resource, token);
+	}
+
+	/** The session has merged the options of the manager with those of the client. */
+	private void checkWriteConcern(String database) {
+		WriteConcern concern;
+		try {
+			concern = (new DirectFieldAccessor(currentTransaction())
+				.getPropertyValue("session") instanceof ClientSession session)
+						? session.getTransactionOptions().getWriteConcern() : null;
+		}
+		catch (BeansException | IllegalStateException ex) {
+			concern = this.factory.getMongoDatabase().getWriteConcern();
+		}
+		if (concern != null && Integer.valueOf(1).equals(concern.getWObject())) {
+			// Not certain, because a replica set with one member has no failover
+			this.reporter.suspect(Risk.WEAK_WRITE_CONCERN, database,
+					"its fenced transactions have the write concern w=1, so a failover can undo a commit that the next holder has read",
+					"Set w=majority in the URI, and in the options of the MongoTransactionManager");
+		}
 	}
 
 	private MongoDatabase currentDatabase() {

@@ -13,7 +13,12 @@ import org.lockspring.core.ManagedLease;
 import org.lockspring.core.ReactiveParticipant;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
@@ -29,11 +34,13 @@ import reactor.core.publisher.Mono;
  *
  * @since 0.1.0
  */
-public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfrastructureBean {
+public final class R2dbcLeaseParticipant implements ReactiveParticipant, BeanFactoryAware, AopInfrastructureBean {
 
 	private final boolean claimOnAcquire;
 
 	private final boolean jdbcGuard;
+
+	private final Reporter reporter = new Reporter();
 
 	/**
 	 * Create a participant.
@@ -45,6 +52,11 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 	public R2dbcLeaseParticipant(boolean claimOnAcquire, boolean jdbcGuard) {
 		this.claimOnAcquire = claimOnAcquire;
 		this.jdbcGuard = jdbcGuard;
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -111,6 +123,9 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 		}
 
 		private void claim(ManagedLease lease, FencedTransaction transaction) {
+			transaction.claims()
+				.onCommitBesideSnapshot(lease, () -> R2dbcLeaseParticipant.this.reporter
+					.report(TransactionReports.innerCommit(lease, Report.namesOf(TransactionReports.origin(lease)))));
 			try {
 				transaction.claims()
 					.enter(lease, R2dbcLeaseParticipant.this.claimOnAcquire, R2dbcLeaseParticipant.this.jdbcGuard)

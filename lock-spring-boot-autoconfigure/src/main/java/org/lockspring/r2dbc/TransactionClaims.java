@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.R2dbcException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -30,6 +31,7 @@ import org.lockspring.sql.SqlTrait;
 import org.springframework.transaction.UnexpectedRollbackException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The claims of one transaction. A row of {@code lock_fence} belongs to the first open
@@ -65,6 +67,9 @@ final class TransactionClaims {
 
 	/** The leases under which an inner transaction has committed. */
 	private final Set<LockLease> committedInside = ConcurrentHashMap.newKeySet();
+
+	/** For the leases whose first claim is in this transaction. */
+	private final Map<LockLease, Runnable> innerCommitReports = new ConcurrentHashMap<>();
 
 	/** The error of a claim at which the database may have rolled back everything. */
 	private volatile @Nullable R2dbcException rolledBackBy;
@@ -106,6 +111,22 @@ final class TransactionClaims {
 	/** Return whether a statement has failed because an earlier one has. */
 	private boolean isAborted(Throwable failure) {
 		return failure instanceof R2dbcException && session().classify(failure) == SqlError.ABORTED;
+	}
+
+	/** Report an inner commit under a lease that enters this transaction. */
+	void onCommitBesideSnapshot(LockLease lease, Runnable report) {
+		this.innerCommitReports.put(lease, report);
+	}
+
+	private void committedInside(LockLease lease) {
+		Runnable report = this.innerCommitReports.get(lease);
+		if (this.committedInside.add(lease) && report != null && this.rows.containsKey(lease.name())) {
+			IsolationLevel level = this.connection.get().getTransactionIsolationLevel();
+			if (IsolationLevel.REPEATABLE_READ.equals(level) || IsolationLevel.SERIALIZABLE.equals(level)) {
+				// Logging must not block the event loop of the driver
+				Schedulers.boundedElastic().schedule(report);
+			}
+		}
 	}
 
 	/** Return whether this transaction or an outer one has locked the row for a token. */
@@ -270,7 +291,7 @@ final class TransactionClaims {
 			return;
 		}
 		for (TransactionClaims each = this.outer; each != null; each = each.outer) {
-			each.committedInside.addAll(this.leases.keySet());
+			this.leases.keySet().forEach(each::committedInside);
 		}
 		for (LockLease lease : this.leases.keySet()) {
 			if (lease instanceof ManagedLease managed) {

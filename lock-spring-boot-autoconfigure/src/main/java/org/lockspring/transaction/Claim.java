@@ -17,6 +17,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.transaction.OpenClaim;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
@@ -282,6 +283,16 @@ final class Claim {
 			this.commits.acquireUninterruptibly(ALL_COMMITS);
 			this.repetitions.forEach((repeated) -> repeated.handle((done, failure) -> true).join());
 		}
+	}
+
+	/** Return whether another transaction has committed and has only its record. */
+	boolean hasInnerCommit() {
+		return this.recorded;
+	}
+
+	/** Return whether the transaction, like its rivals, could miss such a record. */
+	boolean keepsSnapshot() {
+		return this.repetition instanceof OpenClaim open && open.keepsSnapshot();
 	}
 
 	/**

@@ -16,6 +16,9 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.transaction.TransactionException;
@@ -40,6 +43,8 @@ final class FencedLease implements TransactionSynchronization {
 
 	private final boolean whole;
 
+	private final Reporter reporter;
+
 	private final List<Claim> claims = new ArrayList<>();
 
 	private @Nullable RuntimeException refusal;
@@ -60,7 +65,8 @@ final class FencedLease implements TransactionSynchronization {
 	 * {@link TransactionFence}; {@code null} if the lock was acquired inside an open one
 	 * @param whole whether the critical section consists of this transaction
 	 */
-	FencedLease(ManagedLease lease, @Nullable TransactionExecution transaction, boolean whole) {
+	FencedLease(ManagedLease lease, @Nullable TransactionExecution transaction, boolean whole, Reporter reporter) {
+		this.reporter = reporter;
 		this.lease = lease;
 		this.transaction = transaction;
 		this.whole = whole;
@@ -193,7 +199,15 @@ final class FencedLease implements TransactionSynchronization {
 
 	@Override
 	public void beforeCompletion() {
-		this.claims.forEach(Claim::complete);
+		for (Claim claim : this.claims) {
+			claim.complete();
+			if (claim.hasInnerCommit()) {
+				Report report = TransactionReports.innerCommit(this.lease, TransactionReports.names(this.lease));
+				if (this.reporter.wants(report) && claim.keepsSnapshot()) {
+					this.reporter.report(report);
+				}
+			}
+		}
 	}
 
 	@Override

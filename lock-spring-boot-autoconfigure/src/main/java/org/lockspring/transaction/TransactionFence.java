@@ -366,7 +366,7 @@ public final class TransactionFence
 		String expected = lease.request().transaction();
 		// The method may begin another transaction than its own, or none
 		boolean whole = transaction != null && SoleTransaction.declares(expected, name);
-		FencedLease fenced = new FencedLease(lease, transaction, whole);
+		FencedLease fenced = new FencedLease(lease, transaction, whole, this.reporter);
 		boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
 		try {
 			List<FencingGuard> joining = synchronizes

@@ -5,6 +5,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
+import com.mongodb.TransactionOptions;
+import com.mongodb.WriteConcern;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import org.bson.Document;
@@ -151,6 +153,19 @@ class LockMongoAutoConfigurationTests {
 			first.transaction(() -> first.bank().deposit(100));
 		});
 		assertThat(balance()).isEqualTo(111);
+	}
+
+	@Test
+	void transactionWithAWeakWriteConcernIsSuspected(CapturedOutput output) {
+		withTwo((first, second) -> {
+			for (WriteConcern concern : List.of(WriteConcern.MAJORITY, WriteConcern.W1)) {
+				assertThat(output).doesNotContain("weak-write-concern");
+				first.manager().setOptions(TransactionOptions.builder().writeConcern(concern).build());
+				first.bank().deposit(1);
+			}
+		});
+
+		assertThat(output).containsOnlyOnce("weak-write-concern");
 	}
 
 	@Test

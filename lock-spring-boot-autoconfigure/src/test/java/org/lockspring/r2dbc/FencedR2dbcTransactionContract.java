@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 import io.r2dbc.spi.ConnectionFactory;
@@ -17,6 +18,9 @@ import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.assumption.OnMistake;
+import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
@@ -29,6 +33,8 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.LockTables;
+import org.lockspring.testing.LongTtl;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.r2dbc.connection.init.ResourceDatabasePopulator;
@@ -44,6 +50,7 @@ import reactor.util.context.Context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 /** Reactive transactions under a lock. */
 abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
@@ -165,6 +172,31 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 		assertThat(balance("a").block()).isEqualTo(2);
 		assertThat(balance("b").block()).isOne();
 		assertThat(balance("c").block()).isOne();
+	}
+
+	@Test
+	void innerCommitUnderALockInsideASnapshotIsSuspected() {
+		LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
+		R2dbcLeaseParticipant participant = new R2dbcLeaseParticipant(true, false);
+		participant.setBeanFactory(new StaticListableBeanFactory(Map.of("mistakes", mistakes)));
+		MemoryLockBackend store = new MemoryLockBackend();
+		try (LockTemplate template = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
+				List.of(participant))) {
+			for (int isolation : List.of(TransactionDefinition.ISOLATION_READ_COMMITTED,
+					TransactionDefinition.ISOLATION_REPEATABLE_READ)) {
+				DefaultTransactionDefinition outer = new DefaultTransactionDefinition();
+				outer.setIsolationLevel(isolation);
+				TransactionalOperator.create(this.manager, outer)
+					.transactional(new ReactiveLockTemplate(template).execute(REQUEST.withCaller("Level#" + isolation),
+							(lease) -> transaction(TransactionDefinition.PROPAGATION_REQUIRES_NEW)
+								.transactional(deposit(1))))
+					.block();
+			}
+		}
+
+		await().untilAsserted(() -> assertThat(mistakes.listWithSuspected()).singleElement()
+			.asString()
+			.contains("'Level#4' to lock.intended.inner-commit"));
 	}
 
 	@Test

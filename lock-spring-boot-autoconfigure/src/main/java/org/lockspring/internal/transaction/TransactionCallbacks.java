@@ -50,6 +50,11 @@ public final class TransactionCallbacks implements TransactionSynchronization, P
 		return Optional.of((known != null && !known.completed) ? known : search());
 	}
 
+	/** Return whether the library has registered a callback. */
+	public static boolean isOfTheLibrary(TransactionSynchronization callback) {
+		return callback.getClass().getPackage().equals(TransactionCallbacks.class.getPackage());
+	}
+
 	/** Find or add the entry in the thread's list, which must be active. */
 	static TransactionCallbacks search() {
 		for (TransactionSynchronization present : TransactionSynchronizationManager.getSynchronizations()) {

@@ -28,6 +28,21 @@ public final class TransactionReports {
 			.underLock(lease.key());
 	}
 
+	/**
+	 * Describe a commit that relies on the claim of a transaction with a snapshot. Not
+	 * certain, because an audit log is harmless.
+	 */
+	public static Report innerCommit(LockLease lease, List<String> names) {
+		return new Report(Risk.INNER_COMMIT, false, "The CORRECTNESS lock of " + names.get(0),
+				"a second transaction, for example with REQUIRES_NEW, commits while one above READ COMMITTED is open. "
+						+ "The open one does not see that commit, and after its rollback a holder that has stalled may "
+						+ "overwrite it",
+				"Write in one transaction, or use READ COMMITTED for all transactions under this lock. Writes that need "
+						+ "no lock, such as an audit log, can stay")
+			.named(names)
+			.underLock(lease.key());
+	}
+
 	/** Describe a lock that begins inside the thread's read-only transaction. */
 	public static Report readOnly() {
 		return new Report(Risk.READ_ONLY_TRANSACTION, true, subject(),
@@ -50,7 +65,7 @@ public final class TransactionReports {
 		return !(lease instanceof WatchedLease watched) || watched.isTokenRead();
 	}
 
-	private static String origin(LockLease lease) {
+	public static String origin(LockLease lease) {
 		return (lease instanceof WatchedLease watched) ? watched.origin() : "";
 	}
 
