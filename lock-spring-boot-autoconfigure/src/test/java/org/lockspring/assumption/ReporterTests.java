@@ -20,6 +20,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.mockito.Mockito;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -98,6 +99,15 @@ class ReporterTests {
 					.asString()
 					.contains("Orders#ship");
 			});
+	}
+
+	@Test
+	void mockedBeanDoesNotBreakTheLocks() {
+		this.failing.withBean(LockMistakes.class, () -> Mockito.mock(LockMistakes.class)).run((context) -> {
+			String result = context.getBean(LockTemplate.class)
+				.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS), (lease) -> "ran");
+			assertThat(result).isEqualTo("ran");
+		});
 	}
 
 	@Test

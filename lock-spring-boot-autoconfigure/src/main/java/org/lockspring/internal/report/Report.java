@@ -1,6 +1,7 @@
 package org.lockspring.internal.report;
 
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,8 @@ import org.springframework.util.StringUtils;
 public record Report(Risk risk, boolean certain, String subject, String problem, String remedy, List<String> names,
 		String occasion) {
 
+	private static final Pattern END_OF_NAME = Pattern.compile("[(,]");
+
 	/** Create a report whose name is the first word of its subject. */
 	public Report(Risk risk, boolean certain, String subject, String problem, String remedy) {
 		this(risk, certain, subject, problem, remedy, namesOf(subject.split(" ", 2)[0]), "");
@@ -36,7 +39,7 @@ public record Report(Risk risk, boolean certain, String subject, String problem,
 	public static List<String> namesOf(@Nullable String... candidates) {
 		List<String> names = Stream.of(candidates)
 			.filter(StringUtils::hasText)
-			.map((name) -> String.valueOf(name).split("[(,]", 2)[0].strip())
+			.map((name) -> END_OF_NAME.split(String.valueOf(name), 2)[0].strip())
 			.toList();
 		return names.isEmpty() ? List.of("unnamed") : names;
 	}

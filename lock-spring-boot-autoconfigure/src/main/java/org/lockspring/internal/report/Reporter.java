@@ -4,6 +4,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 import org.apache.commons.logging.Log;
@@ -25,6 +26,8 @@ public final class Reporter {
 
 	/** Calls must not fill the memory or the log, and one risk must not hide others. */
 	private static final int MAX_PER_RISK = 1000;
+
+	private static final String BEAN = "distributedLockMistakes";
 
 	private final boolean failing;
 
@@ -53,7 +56,8 @@ public final class Reporter {
 	}
 
 	public static Reporter of(ReporterView view) {
-		return view.reporter;
+		// An application's test may mock the bean
+		return Objects.requireNonNullElseGet(view.reporter, Reporter::new);
 	}
 
 	/** Return the reporter among the participants of a template, or a new one. */
@@ -72,8 +76,11 @@ public final class Reporter {
 	public void join(BeanFactory beanFactory) {
 		this.target = SingletonSupplier.of(() -> {
 			try {
-				ReporterView view = beanFactory.getBeanProvider(ReporterView.class).getIfAvailable();
-				return (view != null) ? view.reporter : this;
+				// A search by type can create beans, for which a client's event loop must
+				// not wait
+				ReporterView view = beanFactory.containsBean(BEAN) ? beanFactory.getBean(BEAN, ReporterView.class)
+						: beanFactory.getBeanProvider(ReporterView.class).getIfAvailable();
+				return (view != null) ? of(view) : this;
 			}
 			catch (BeanCreationNotAllowedException ex) {
 				return this; // a report must not break a lock during the shutdown
