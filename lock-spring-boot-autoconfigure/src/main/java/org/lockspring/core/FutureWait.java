@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * The wait of a lock holder for one future. Nothing tells whose future that is, so a task
  * that takes its turn meanwhile is verified afterwards: its end must end the wait.
  */
-final class FutureWait {
+final class FutureWait implements Runnable {
 
 	/**
 	 * The future of a task may complete a little after the task, or on another thread.
@@ -46,10 +46,6 @@ final class FutureWait {
 		this.blocker = blocker;
 		this.request = request;
 		this.place = Stream.of(thread.getStackTrace()).limit(FRAMES).toList().hashCode();
-	}
-
-	boolean isOfThisThread() {
-		return this.thread.equals(Thread.currentThread());
 	}
 
 	/** Return whether an earlier wait at the same place in the code was for a task. */
@@ -118,11 +114,12 @@ final class FutureWait {
 	}
 
 	/**
-	 * Called by the thread that has waited, before its work counts.
+	 * Verify the wait, on the thread that has waited and before its work counts.
 	 * @throws org.lockspring.InvalidLockDefinitionException if it has not waited for the
 	 * task, and mistakes fail
 	 */
-	synchronized void verify() {
+	@Override
+	public synchronized void run() {
 		awaitEndOfTask();
 		this.finishing = false;
 		if (this.ending == Ending.UNRELATED && !this.trusted) {

@@ -20,6 +20,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.OccupiedLease;
+import org.lockspring.internal.PendingChecks;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.WatchedLease;
 
@@ -335,21 +336,15 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 		Turns.Presence presence = this.turns.enter(true);
 		CurrentLock.Scope interruption = this.loss.interrupting();
 		return () -> {
-			binding.close();
-			presence.close();
-			interruption.close();
-			verifyTurns();
+			try (interruption; presence; binding) {
+				PendingChecks.run();
+			}
 		};
 	}
 
 	@Override
 	public Runnable occupy() {
 		return this.turns.enter(true)::close;
-	}
-
-	@Override
-	public void verifyTurns() {
-		this.turns.verify();
 	}
 
 	Turns turns() {

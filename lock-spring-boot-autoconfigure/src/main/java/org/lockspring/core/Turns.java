@@ -3,16 +3,16 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.internal.PendingChecks;
 
 /**
  * The threads that work under one lease. A task that has received the lease and requests
@@ -31,9 +31,6 @@ final class Turns {
 
 	private final List<Presence> present = new ArrayList<>(2);
 
-	/** The waits during which a task has taken its turn, until they are verified. */
-	private final Set<FutureWait> unverified = new HashSet<>(0);
-
 	/** When a task last got its turn in time. */
 	private long lastTurn = System.nanoTime();
 
@@ -50,6 +47,7 @@ final class Turns {
 
 	private synchronized void leave(Presence presence) {
 		this.present.remove(presence);
+		presence.unverified.forEach(presence.checks::remove);
 		presence.awaitedBy.forEach(FutureWait::taskEnded);
 		if (!this.present.isEmpty()) {
 			List<Presence> outer = this.present.stream().filter((each) -> each.thread.equals(presence.thread)).toList();
@@ -57,21 +55,6 @@ final class Turns {
 				outer.get(0).awaitedBy.forEach(FutureWait::sectionEnded);
 			}
 		}
-	}
-
-	/**
-	 * Check that the calling thread has waited for the tasks that have run beside it.
-	 * @throws org.lockspring.InvalidLockDefinitionException if not, and mistakes fail
-	 */
-	void verify() {
-		takeUnverified().forEach(FutureWait::verify);
-	}
-
-	private synchronized List<FutureWait> takeUnverified() {
-		List<FutureWait> own = this.unverified.isEmpty() ? List.of()
-				: this.unverified.stream().filter(FutureWait::isOfThisThread).toList();
-		own.forEach(this.unverified::remove);
-		return own;
 	}
 
 	/** Return how many sections, transactions and turns the calling thread has. */
@@ -123,9 +106,7 @@ final class Turns {
 			.orElse(Others.GONE);
 		task.locked = others != Others.WORKING;
 		if (others == Others.AWAITING) {
-			task.awaitedBy = holders.stream().map((each) -> Objects.requireNonNull(each.wait)).toList();
-			task.awaitedBy.forEach((wait) -> wait.turnTaken(request));
-			this.unverified.addAll(task.awaitedBy);
+			task.awaitedBy = holders.stream().map((each) -> each.grantTurn(request)).toList();
 		}
 		if (others == Others.AWAITING || others == Others.GONE) {
 			this.lastTurn = now;
@@ -161,6 +142,11 @@ final class Turns {
 
 		private @Nullable FutureWait wait;
 
+		private final Queue<Runnable> checks = PendingChecks.ofThisThread();
+
+		/** Its part of the thread's checks, which must not outlast it. */
+		private final List<FutureWait> unverified = new ArrayList<>(0);
+
 		/** For a task: the waits during which it has taken its turn. */
 		private List<FutureWait> awaitedBy = List.of();
 
@@ -194,6 +180,16 @@ final class Turns {
 			}
 			return (!this.wait.isOver() && (late || idleFor >= PATIENCE || this.wait.isKnown())) ? Others.AWAITING
 					: Others.WORKING;
+		}
+
+		private FutureWait grantTurn(TaskRequest request) {
+			FutureWait current = Objects.requireNonNull(this.wait);
+			current.turnTaken(request);
+			if (!this.checks.contains(current)) {
+				this.unverified.add(current);
+				this.checks.add(current);
+			}
+			return current;
 		}
 
 		@Override

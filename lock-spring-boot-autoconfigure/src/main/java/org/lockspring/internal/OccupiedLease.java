@@ -9,10 +9,4 @@ public interface OccupiedLease {
 	 */
 	Runnable occupy();
 
-	/**
-	 * Check that the calling thread has waited for the tasks that have run beside it.
-	 * @throws RuntimeException if it has not, and must not commit
-	 */
-	void verifyTurns();
-
 }

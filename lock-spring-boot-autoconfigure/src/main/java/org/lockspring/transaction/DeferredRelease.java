@@ -9,10 +9,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.CurrentLock;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.OccupiedLease;
+import org.lockspring.internal.PendingChecks;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -119,11 +119,7 @@ public final class DeferredRelease
 	public void beforeCommit(TransactionExecution transaction) {
 		// The application has registered its own callbacks by now
 		PendingReleases.current().ifPresent(PendingReleases::postpone);
-		Stream.concat(CurrentLock.leases().stream(), kept().stream()).forEach((lease) -> {
-			if (lease instanceof ManagedLease managed && managed.acquisition() instanceof OccupiedLease shared) {
-				shared.verifyTurns();
-			}
-		});
+		PendingChecks.run();
 	}
 
 	@Override
