@@ -8,6 +8,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -25,6 +26,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.manual.Manual;
 
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
@@ -165,7 +167,8 @@ class DocumentationTests {
 				.results()
 				.forEach((property) -> examples.add(Map.entry(property.group(1), property.group(2))));
 		}
-		Map<String, String> types = properties();
+		Map<String, String> types = new HashMap<>(properties());
+		Risk.declarable().forEach((risk) -> types.put(risk.property(), List.class.getName()));
 		for (Map.Entry<?, ?> example : examples) {
 			String name = example.getKey().toString();
 			if (name.startsWith("lock.") || name.startsWith("management.endpoint.locks.")) {

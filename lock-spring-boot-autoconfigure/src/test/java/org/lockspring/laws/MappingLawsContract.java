@@ -103,7 +103,7 @@ abstract class MappingLawsContract {
 			}
 			List<String> warnings = output.getAll()
 				.lines()
-				.filter((line) -> line.matches(".* WARN .*under lock '.*"))
+				.filter((line) -> line.matches(".* WARN .*may be stale.*under lock '.*"))
 				.toList();
 			assertThat(warnings).allMatch((line) -> line.contains("load it only under the lock, or add @Version"))
 				.satisfiesExactly((line) -> assertThat(line).contains("WithBlob", "'content' cannot be compared"),

@@ -34,8 +34,9 @@ final class PropertyNameCheck {
 
 	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment,
 			ConfigurableListableBeanFactory beanFactory) {
+		// The metadata has one map for all ids, which would accept a misspelled one
 		this.known = Stream
-			.concat(known.stream(),
+			.concat(known.stream().filter((each) -> !each.name().toString().equals("lock.intended")),
 					Risk.declarable()
 						.stream()
 						.map((risk) -> new KnownProperty(ConfigurationPropertyName.of(risk.property()),
