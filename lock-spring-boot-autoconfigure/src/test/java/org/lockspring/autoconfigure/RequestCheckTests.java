@@ -115,7 +115,7 @@ class RequestCheckTests {
 	private static List<String> warnings(CapturedOutput output) {
 		return output.getOut()
 			.lines()
-			.filter((line) -> line.contains(" WARN ") && line.contains("LockBackend"))
+			.filter((line) -> line.contains(" WARN ") && line.contains("longer-ttl"))
 			.toList();
 	}
 

@@ -67,9 +67,9 @@ enum PlantedDefect {
 
 	TOKEN_IS_SHARED(LockLine.class, "if (held.attempt().mode() == LockMode.CORRECTNESS && ", "if (false && "),
 
-	TOKEN_IS_USED_AFTER_A_LOSS(HeldLease.class, "!this.stale && !this.loss.isDone()", "!this.stale"),
+	TOKEN_IS_USED_AFTER_A_LOSS(LeaseLoss.class, "!this.stale && !isLost()", "!this.stale"),
 
-	TOKEN_IS_USED_AFTER_A_REFUSAL(HeldLease.class, "!this.doubted && !this.stale", "!this.doubted"),
+	TOKEN_IS_USED_AFTER_A_REFUSAL(LeaseLoss.class, "!this.doubted && !this.stale", "!this.doubted"),
 
 	COUNTER_IS_ADVANCED_TOO_LITTLE(TokenBatch.class, "ttl)).count());", "ttl)).count() - 1);", "+ entry.tokens() - 1",
 			"+ entry.tokens()"),
@@ -116,8 +116,7 @@ enum PlantedDefect {
 
 	LATE_GRANT_OF_A_CANCELLED_CALLER_IS_KEPT(Waiter.class, "else if (before == State.GRANTED) {", "else if (false) {"),
 
-	USED_LEASE_HAS_NO_MIN_HOLD(HeldLease.class, "leave(this, this.entry, this.uses.get() > 0)",
-			"leave(this, this.entry, false)"),
+	USED_LEASE_HAS_NO_MIN_HOLD(HeldLease.class, "this.release.run(used,", "this.release.run(false,"),
 
 	WRITER_CONTINUES_THE_ENTRY_OF_A_READER(LockLine.class, "caller.request().shared() == attempt.shared()", "true",
 			"if (!caller.request().shared()) {", "if (false) {"),

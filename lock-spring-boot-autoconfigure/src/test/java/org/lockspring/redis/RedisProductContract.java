@@ -178,7 +178,8 @@ abstract class RedisProductContract {
 		this.server.command("DEL", NAME);
 		assertThat(waiting.join()).isTrue();
 		// The clients of other tests may still report their lost connections
-		assertThat(output.getAll().lines()).filteredOn((line) -> line.matches(".* (WARN|ERROR) .*ReleaseChannels.*"))
+		assertThat(output.getAll().lines())
+			.filteredOn((line) -> line.matches(".* (WARN|ERROR) .*(ReleaseChannels|refused-pub-sub).*"))
 			.filteredOn((line) -> !line.contains("Connection failure"))
 			.singleElement()
 			.asString()
