@@ -600,6 +600,8 @@
 										<excludes>
 											<!-- No API -->
 											<exclude>org.lockspring.internal</exclude>
+											<!-- Package-private, and japicmp fails to look up its internal interfaces -->
+											<exclude>org.lockspring.autoconfigure.EngineMistakes</exclude>
 											<!-- Records in interfaces are always public, but their outer class is package-private -->
 											<exclude>org.lockspring.core.LockLine$*</exclude>
 										</excludes>

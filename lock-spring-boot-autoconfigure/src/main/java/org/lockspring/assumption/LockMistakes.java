@@ -7,12 +7,14 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.assumption.LockAssumptions.Result;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.core.LeaseParticipant;
+import org.lockspring.internal.report.Declarations;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.ReporterView;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 
 /**
  * Receives every definition or property that is valid, but does not protect what its
@@ -21,7 +23,8 @@ import org.springframework.beans.factory.BeanFactory;
  *
  * @since 0.1.0
  */
-public final class LockMistakes extends ReporterView implements LeaseParticipant, AopInfrastructureBean {
+public final class LockMistakes extends ReporterView
+		implements LeaseParticipant, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final int MAX_LISTED = 1000;
 
@@ -31,6 +34,12 @@ public final class LockMistakes extends ReporterView implements LeaseParticipant
 	 */
 	public LockMistakes(OnMistake reaction) {
 		super(new Reporter(reaction == OnMistake.FAIL));
+	}
+
+	/** Apply the properties below {@code lock.intended}. */
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		beanFactory.getBeanProvider(Declarations.class).ifUnique(Reporter.of(this)::accept);
 	}
 
 	/**

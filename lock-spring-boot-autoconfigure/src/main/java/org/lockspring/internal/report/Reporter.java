@@ -88,7 +88,7 @@ public final class Reporter {
 		});
 	}
 
-	void accept(Declarations declarations) {
+	public void accept(Declarations declarations) {
 		this.declarations = declarations;
 	}
 
