@@ -104,8 +104,8 @@ public final class Reporter {
 
 	/**
 	 * Report what a check has found.
-	 * @throws InvalidLockDefinitionException each time, if it is certain and mistakes
-	 * fail
+	 * @throws org.lockspring.InvalidLockDefinitionException each time, if it is certain
+	 * and mistakes fail
 	 */
 	public void report(Report report) {
 		report(report, report.certain() && isFailing());
