@@ -56,6 +56,8 @@
 		<jetcd.version>0.8.7</jetcd.version>
 		<!-- The last line that runs on Java 17; only tests use it -->
 		<jooq.version>3.19.28</jooq.version>
+		<!-- The last line with an open-source license; only tests use it -->
+		<liquibase.version>4.33.0</liquibase.version>
 		<mybatis.version>3.5.19</mybatis.version>
 		<mybatis-spring.version>4.0.0</mybatis-spring.version>
 		<mongo-java-server.version>1.47.0</mongo-java-server.version>

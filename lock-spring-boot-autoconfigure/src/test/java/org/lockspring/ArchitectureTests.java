@@ -116,7 +116,7 @@ class ArchitectureTests {
 	 * They do not know each other.
 	 */
 	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "memory", REDISSON, KAFKA);
+			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "flyway", "memory", REDISSON, KAFKA);
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -127,7 +127,8 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.data.mongodb..", "com.mongodb..", "org.bson.."), Set.of("mongodb")),
 			Map.entry(List.of("org.springframework.r2dbc..", "io.r2dbc.."), Set.of("r2dbc")),
 			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc", DATA_SOURCES)),
-			Map.entry(List.of("java.sql.."), Set.of("jdbc", DATA_SOURCES, "jpa")),
+			Map.entry(List.of("java.sql.."), Set.of("jdbc", DATA_SOURCES, "jpa", "flyway")),
+			Map.entry(List.of("org.flywaydb.."), Set.of("flyway")),
 			Map.entry(List.of("org.springframework.transaction.."),
 					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", KAFKA)),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
@@ -446,6 +447,9 @@ class ArchitectureTests {
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);
+			}
+			if (entrance.equals("flyway")) {
+				below.addAll(List.of("sql", DATA_SOURCES));
 			}
 			if (entrance.equals("r2dbc")) {
 				below.addAll(List.of("sql", STATE));

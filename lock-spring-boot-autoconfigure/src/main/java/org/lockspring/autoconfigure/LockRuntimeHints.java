@@ -27,7 +27,9 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 
 	@Override
 	public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
-		hints.resources().registerPattern("org/lockspring/jdbc/*.sql");
+		hints.resources()
+			.registerPattern("org/lockspring/jdbc/*.sql")
+			.registerPattern("org/lockspring/jdbc/changelog.xml");
 		ReflectionHints reflection = hints.reflection();
 		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "com.zaxxer.hikari.util.Credentials",
 				"kotlin.reflect.full.KClasses", "kotlinx.coroutines.reactor.MonoKt",

@@ -1,12 +1,7 @@
 package org.lockspring.jdbc;
 
-import java.sql.Connection;
-import java.sql.DatabaseMetaData;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +11,7 @@ import java.util.stream.Collectors;
 import javax.sql.DataSource;
 
 import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.jdbc.TableLookup;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
@@ -77,36 +73,13 @@ public final class LockTraces {
 
 	private List<SqlRow> first(int rows, String table, String key, String column, String prefix) {
 		String name = this.session.database().tables().rename(table);
-		if (!this.session.withConnection((connection) -> exists(connection, name))) {
+		if (!this.session.withConnection((connection) -> TableLookup.exists(connection, name))) {
 			return List.of();
 		}
 		Map<String, Object> range = SqlKey.range(prefix);
 		range.put("rows", rows);
 		return this.session.query("SELECT %s FROM %s WHERE %3$s >= :first AND %3$s < :end ORDER BY %3$s {limit}"
 			.formatted(column, table, key), range);
-	}
-
-	private static boolean exists(Connection connection, String table) throws SQLException {
-		DatabaseMetaData database = connection.getMetaData();
-		String stored = database.storesUpperCaseIdentifiers() ? table.toUpperCase(Locale.ROOT)
-				: database.storesLowerCaseIdentifiers() ? table.toLowerCase(Locale.ROOT) : table;
-		int dot = stored.indexOf('.');
-		String catalog = connection.getCatalog();
-		String schema = (dot < 0) ? connection.getSchema() : stored.substring(0, dot);
-		// The drivers of MySQL and MariaDB call a schema a catalog
-		if (dot >= 0 && !database.supportsSchemasInDataManipulation()) {
-			catalog = schema;
-		}
-		// The name is a pattern, in which an underscore matches any character
-		String name = stored.substring(dot + 1);
-		try (ResultSet found = database.getTables(catalog, schema, name, null)) {
-			while (found.next()) {
-				if (name.equalsIgnoreCase(found.getString("TABLE_NAME"))) {
-					return true;
-				}
-			}
-			return false;
-		}
 	}
 
 }

@@ -2,6 +2,7 @@ package org.lockspring.sql;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
@@ -15,6 +16,7 @@ import org.lockspring.internal.report.Reporter;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 
 /**
  * Where the library's tables are, and which dialects it knows. All instances of an
@@ -41,6 +43,8 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 
 	private final Reporter reporter = new Reporter();
 
+	private volatile MigrationTools tools;
+
 	/**
 	 * Create the names.
 	 * @param schema the schema; {@code null} or empty for that of the connection
@@ -54,11 +58,19 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 		this.qualifier = ((schema == null || schema.isEmpty()) ? "" : identifier("schema", schema, 63, "locks") + ".")
 				+ identifier("prefix", prefix, 58, "app_lock_");
 		this.dialects = List.copyOf(dialects);
+		this.tools = new MigrationTools(Objects.toString(schema, ""), prefix, null);
 	}
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.reporter.join(beanFactory);
+		if (beanFactory instanceof ConfigurableBeanFactory application) {
+			this.tools = new MigrationTools(this.tools.schema(), this.tools.prefix(), application.getBeanClassLoader());
+		}
+	}
+
+	MigrationTools tools() {
+		return this.tools;
 	}
 
 	Reporter reporter() {

@@ -94,9 +94,24 @@ public final class SqlDatabase {
 					+ createStatement(table);
 		}
 		String failure = this.tables.creationFailure(table);
-		return ((failure != null)
+		return (failure != null)
 				? "The database has refused to create it (" + failure + "). Let a user with the privilege CREATE run: "
-				: "Set " + property + "=always, or run: ") + createStatement(table);
+						+ createStatement(table)
+				: withTools("Set " + property + "=always, or run: " + createStatement(table));
+	}
+
+	/**
+	 * Return what to do about a missing table that no property creates.
+	 * @param table {@code lock}, {@code fence} or {@code run}
+	 * @return a sentence that ends with the statement that creates it
+	 */
+	public String creationRemedy(String table) {
+		return withTools("Run: " + createStatement(table));
+	}
+
+	private String withTools(String remedy) {
+		String tools = this.tables.tools().advice();
+		return tools.isEmpty() ? remedy : tools + "Or create it without a migration. " + remedy;
 	}
 
 	/**

@@ -14,7 +14,7 @@ class UnusedAutoConfigurations implements AutoConfigurationImportFilter {
 
 	private static final Pattern UNUSED = Pattern
 		.compile("org[.]springframework[.]boot[.](actuate[.]|test[.])?autoconfigure[.]"
-				+ "(.*[.])?(amqp|batch|integration|jdbc[.]JdbcRepo|jooq|kafka|mongo|r2dbc|security|validation).*"
+				+ "(.*[.])?(amqp|batch|flyway|integration|jdbc[.]JdbcRepo|jooq|kafka|liquibase|mongo|r2dbc|security|validation).*"
 				+ "|org[.]springframework[.](boot[.]kafka|modulith)[.].*");
 
 	@Override

@@ -1,0 +1,7 @@
+/**
+ * The tables of the library as a migration of Flyway.
+ */
+@NullMarked
+package org.lockspring.flyway;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,2 @@
+databaseChangeLog:
+  - include: { file: org/lockspring/jdbc/changelog.xml }
