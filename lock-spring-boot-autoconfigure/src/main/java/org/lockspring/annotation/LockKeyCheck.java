@@ -5,8 +5,10 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,11 +26,13 @@ import org.springframework.expression.spel.ast.BeanReference;
 import org.springframework.expression.spel.ast.CompoundExpression;
 import org.springframework.expression.spel.ast.FunctionReference;
 import org.springframework.expression.spel.ast.Indexer;
+import org.springframework.expression.spel.ast.InlineList;
 import org.springframework.expression.spel.ast.InlineMap;
 import org.springframework.expression.spel.ast.Literal;
 import org.springframework.expression.spel.ast.MethodReference;
 import org.springframework.expression.spel.ast.OpDec;
 import org.springframework.expression.spel.ast.OpInc;
+import org.springframework.expression.spel.ast.OpPlus;
 import org.springframework.expression.spel.ast.Operator;
 import org.springframework.expression.spel.ast.Projection;
 import org.springframework.expression.spel.ast.PropertyOrFieldReference;
@@ -68,6 +72,8 @@ final class LockKeyCheck {
 	/** The classes of the singletons in the key, which have no other members. */
 	private final Set<Class<?>> singletons = new HashSet<>();
 
+	private final Map<SpelNode, @Nullable Class<?>> inferred = new IdentityHashMap<>();
+
 	private boolean usesBeans;
 
 	/**
@@ -93,13 +99,46 @@ final class LockKeyCheck {
 	}
 
 	/**
+	 * Check a whole key.
+	 * @throws InvalidLockDefinitionException if it cannot work
+	 */
+	void checkKey(SpelNode key) {
+		check(key, Root.class, Root.class);
+		checkParts(key, true);
+	}
+
+	/**
+	 * Check the values that every call turns into text. Only a whole key may be several.
+	 */
+	private void checkParts(SpelNode part, boolean whole) {
+		Class<?> type = this.inferred.get(part);
+		if (part instanceof OpPlus && part.getChildCount() == 2) {
+			checkParts(part.getChild(0), false);
+			checkParts(part.getChild(1), false);
+		}
+		else if (type == Optional.class || (type != null && Map.class.isAssignableFrom(type))) {
+			throw refuse("%s is not a single value: its type is %s".formatted(part.toStringAST(), type.getSimpleName()),
+					"Take a value from it, as in #map['id'] or #optional.orElse('none')");
+		}
+		else if (!whole && type != null && (type.isArray() || Collection.class.isAssignableFrom(type))) {
+			throw refuse("%s is not a single value: its type is %s".formatted(part.toStringAST(), type.getSimpleName()),
+					"For one lock per element, write the key as %s.!['order:' + #this]".formatted(part.toStringAST()));
+		}
+	}
+
+	/**
 	 * Check a node and its children. A type is {@code null} if it is unknown.
 	 * @param target the type of the expression before the dot
 	 * @param scope the type that names without a dot refer to
 	 * @return the type of the node's value
-	 * @throws InvalidLockDefinitionException if the node cannot work
 	 */
-	@Nullable Class<?> check(SpelNode node, @Nullable Class<?> target, @Nullable Class<?> scope) {
+	private @Nullable Class<?> check(SpelNode node, @Nullable Class<?> target, @Nullable Class<?> scope) {
+		Class<?> type = infer(node, target, scope);
+		this.inferred.put(node, type);
+		return type;
+	}
+
+	private @Nullable Class<?> infer(SpelNode node, @Nullable Class<?> target, @Nullable Class<?> scope) {
 		checkKind(node);
 		if (node instanceof Literal literal) {
 			Object value = literal.getLiteralValue().getValue();
@@ -128,6 +167,9 @@ final class LockKeyCheck {
 		}
 		if (compound) {
 			return types.get(types.size() - 1);
+		}
+		if (node instanceof InlineList || node instanceof Projection) {
+			return List.class;
 		}
 		return (node instanceof Operator operator) ? checkOperator(operator.getOperatorName(), types) : null;
 	}

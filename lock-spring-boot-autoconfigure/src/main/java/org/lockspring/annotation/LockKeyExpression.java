@@ -60,8 +60,11 @@ import org.springframework.util.StringUtils;
 record LockKeyExpression(String text, String method, Method declaring, @Nullable SpelNodeImpl expression,
 		@Nullable BeanResolver beans) {
 
-	/** A text without parameters, quotes, and references to beans. */
-	private static final Pattern LITERAL = Pattern.compile("[^@#'\"][^#'\"]*");
+	/**
+	 * A text without parameters, quotes, and references to beans. No name follows a last
+	 * #.
+	 */
+	private static final Pattern LITERAL = Pattern.compile("[^@#'\"][^#'\"]*#?");
 
 	/** Methods that put the text of their arguments into their result, even "null". */
 	private static final Set<String> JOINING = Set.of("concat", "format", "formatted", "join", "valueOf");
@@ -94,7 +97,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 			SpelNodeImpl node = (SpelNodeImpl) parser.parseRaw(expression).getAST();
 			LockKeyCheck check = new LockKeyCheck(text, subject, declaring, parameterNames.getParameterNames(declaring),
 					beans);
-			check.check(node, Root.class, Root.class);
+			check.checkKey(node);
 			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, reporter)),
 					check.usesBeans() ? new BeanFactoryResolver(beans) : null);
 		}

@@ -34,6 +34,7 @@ class LockKeyTests {
 	@CsvSource(quoteCharacter = '^', commentCharacter = '~', textBlock = """
 			nightly-report         | nightly-report
 			a:b/c d.e              | a:b/c d.e
+			order#                 | order#
 			'order:' + #id         | order:H1
 			'order:' + #id + ':' + #n + '.' | order:H1:7.
 			#id                    | H1
@@ -236,6 +237,12 @@ class LockKeyTests {
 			#name.trimm()     | no method trimm()       | java.lang.String
 			order(#id)        | order() on nothing      | T(com.example.Keys)
 			#root.metod.name  | 'metod'                 | order:#{#id}
+			'a' + #names      | #names is not a single  | #names.!['order:' + #this]
+			a:#{#n}:#{#ids}   | its type is List        | #ids.!['order:' + #this]
+			#ids + 'a'        | its type is List        | #ids.!['order:' + #this]
+			'a' + #ids.![#this] | its type is List      | one lock per element
+			'a' + #maybe      | its type is Optional    | orElse
+			#map              | its type is Map         | #map['id']
 			T(acme.Keys).a(#n) | no class               | full name
 			""")
 	void expressionThatAlwaysFailsIsRefusedWithTheFix(String key, String problem, String remedy) {
@@ -251,7 +258,8 @@ class LockKeyTests {
 			"args[0]", "method.name", "#whole.value", "#whole.value.empty", "#whole.toString()", "#opened.anything",
 			"#size.name", "#size.ordinal", "#uuid.mostSignificantBits % 16", "#n - 1", "#n % 16", "#uuid + #id",
 			"#uuid + ':' + #n", "-#n", "'a' + #n * 2", "#maybe?.anything", "#names.length", "#root.targetClass.name",
-			"T(java.time.DayOfWeek).MONDAY", "#name.bytes.length", "#name == 'a' ? 1 - #n : 2" })
+			"T(java.time.DayOfWeek).MONDAY", "#name.bytes.length", "#name == 'a' ? 1 - #n : 2", "#ids", "#names",
+			"'a' + #ids[0]", "'a' + #ids.size()", "'a' + #map['id']", "#n > 0 ? 'a' : 'b' + #ids" })
 	void expressionThatMayWorkIsAccepted(String key) {
 		assertThatNoException().isThrownBy(() -> LockKeyExpression.parse(key, METHOD, method("typed"), new Reporter(),
 				new DefaultListableBeanFactory()));
@@ -291,7 +299,7 @@ class LockKeyTests {
 		}
 
 		void typed(Object id, int n, String name, Name whole, Service opened, Optional<Name> maybe, String[] names,
-				UUID uuid, Size size) {
+				UUID uuid, Size size, List<Long> ids, Map<String, Long> map) {
 		}
 
 		public String getRegion() {
