@@ -94,6 +94,8 @@ class ArchitectureTests {
 
 	private static final String RUNTIME = "internal.runtime";
 
+	private static final String ADAPTER = "internal.adapter";
+
 	private static final String KEYS = "internal.keys";
 
 	private static final String REDISSON = "internal.redisson";
@@ -393,8 +395,9 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, KEYS, SUBMISSION, STATE,
-				DATA_SOURCES, "core", "leader", "once", "assumption", BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
+		for (Set<String> names : List.of(
+				Set.of("fencing", "backend", "sql", REPORT, KEYS, SUBMISSION, STATE, DATA_SOURCES, "core", "leader",
+						"once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
 				LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
@@ -421,6 +424,7 @@ class ArchitectureTests {
 			layers = layers.whereLayer(feature)
 				.mayOnlyAccessLayers(REPORT, "core", "backend", "root", "fencing", "internal");
 		}
+		layers = layers.whereLayer(ADAPTER).mayOnlyAccessLayers("core", "root");
 		layers = layers.whereLayer(BOOT).mayOnlyAccessLayers("assumption", "core", "root", "fencing");
 		layers = layers.whereLayer(RUNTIME).mayOnlyBeAccessedByLayers(CHECK, AUTOCONFIGURE);
 		layers = layers.whereLayer(CHECK).mayOnlyBeAccessedByLayers(AUTOCONFIGURE);
@@ -447,6 +451,9 @@ class ArchitectureTests {
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);
+			}
+			if (entrance.equals("shedlock") || entrance.equals("integration")) {
+				below.add(ADAPTER);
 			}
 			if (entrance.equals("flyway")) {
 				below.addAll(List.of("sql", DATA_SOURCES));

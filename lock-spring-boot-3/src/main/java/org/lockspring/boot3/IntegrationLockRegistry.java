@@ -7,6 +7,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockRegistry;
+import org.lockspring.internal.adapter.LockAdapter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
@@ -21,7 +22,9 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
  *
  * @since 0.1.0
  */
-public class IntegrationLockRegistry implements RenewableLockRegistry, AopInfrastructureBean {
+public class IntegrationLockRegistry implements RenewableLockRegistry, LockAdapter, AopInfrastructureBean {
+
+	private final LockOperations operations;
 
 	private final LockRegistry locks;
 
@@ -36,10 +39,23 @@ public class IntegrationLockRegistry implements RenewableLockRegistry, AopInfras
 	 * @param ttl how long a crashed process blocks others, 10 ms to 365 days
 	 */
 	public IntegrationLockRegistry(LockOperations operations, LockMode mode, Duration ttl) {
+		this.operations = operations;
 		this.locks = new LockRegistry(operations, mode);
 		this.mode = mode;
 		this.ttl = ttl;
 	}
+
+	/**
+	 * Return whether the locks come from a template, for the checks at startup.
+	 * @param operations the template
+	 * @param mode the mode of the locks
+	 * @return whether both are those of the constructor
+	 */
+	@Override
+	public boolean acquiresFrom(LockOperations operations, LockMode mode) {
+		return this.operations.equals(operations) && this.mode == mode;
+	}
+
 
 	/**
 	 * Return the lock of a key.

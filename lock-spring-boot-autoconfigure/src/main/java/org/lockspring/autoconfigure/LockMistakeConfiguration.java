@@ -17,6 +17,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.check.BackendMoveCheck;
 import org.lockspring.internal.check.DeclaredRisks;
+import org.lockspring.internal.check.MigrationNamespaceCheck;
 import org.lockspring.internal.check.ModeConflictCheck;
 import org.lockspring.internal.check.PropertyCheck;
 import org.lockspring.internal.check.UnusedRedisCheck;
@@ -40,6 +41,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.util.StringUtils;
 
 /** Configures the checks for configuration that silently removes the protection. */
 @Configuration(proxyBeanMethods = false)
@@ -67,6 +69,13 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 						"this version has no accessible '%s', so %s".formatted(each.member(), each.consequence()),
 						"Use an earlier version of that library, or upgrade the lock library")
 					.named(each.member())));
+	}
+
+	@Bean
+	MigrationNamespaceCheck distributedLockMigrationNamespaceCheck(ListableBeanFactory beanFactory,
+			LockProperties properties, LockSettings settings) {
+		return new MigrationNamespaceCheck(beanFactory, settings.namespace(),
+				!properties.enabled() || StringUtils.hasText(properties.namespace()));
 	}
 
 	@Bean

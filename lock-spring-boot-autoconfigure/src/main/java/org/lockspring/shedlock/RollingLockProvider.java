@@ -10,6 +10,9 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockMode;
+import org.lockspring.core.LockOperations;
+import org.lockspring.internal.adapter.LockAdapter;
 import org.lockspring.shedlock.ShedLockProvider.LeaseLock;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -21,7 +24,12 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * @param former the provider of the instances that will be replaced
  */
 record RollingLockProvider(ShedLockProvider current,
-		LockProvider former) implements ExtensibleLockProvider, AopInfrastructureBean {
+		LockProvider former) implements ExtensibleLockProvider, LockAdapter, AopInfrastructureBean {
+
+	@Override
+	public boolean acquiresFrom(LockOperations operations, LockMode mode) {
+		return this.current.acquiresFrom(operations, mode);
+	}
 
 	@Override
 	public Optional<SimpleLock> lock(LockConfiguration configuration) {

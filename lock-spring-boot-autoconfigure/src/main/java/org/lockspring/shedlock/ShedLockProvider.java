@@ -16,6 +16,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
+import org.lockspring.internal.adapter.LockAdapter;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -29,7 +30,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * @since 0.1.0
  */
-public class ShedLockProvider implements ExtensibleLockProvider, AopInfrastructureBean {
+public class ShedLockProvider implements ExtensibleLockProvider, LockAdapter, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(ShedLockProvider.class);
 
@@ -45,6 +46,17 @@ public class ShedLockProvider implements ExtensibleLockProvider, AopInfrastructu
 	public ShedLockProvider(LockOperations operations, LockMode mode) {
 		this.operations = operations;
 		this.mode = mode;
+	}
+
+	/**
+	 * Return whether the locks come from a template, for the checks at startup.
+	 * @param operations the template
+	 * @param mode the mode of the locks
+	 * @return whether both are those of the constructor
+	 */
+	@Override
+	public boolean acquiresFrom(LockOperations operations, LockMode mode) {
+		return this.operations.equals(operations) && this.mode == mode;
 	}
 
 	/**

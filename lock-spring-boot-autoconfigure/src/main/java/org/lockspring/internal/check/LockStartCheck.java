@@ -24,9 +24,9 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
 
 /**
- * Checks at startup that annotated methods find everything that their locks need. If an
- * application uses a mode only through {@code LockTemplate}, the first call reports what
- * is missing.
+ * Checks at startup that annotated methods and adapters find everything that their locks
+ * need. If an application uses a mode only through {@code LockTemplate}, the first call
+ * reports what is missing.
  */
 public record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider<LockBackends> backends,
 		ObjectProvider<FencingGuard> guards, ObjectProvider<LockStartCheck.Requirement> requirements,
@@ -49,9 +49,7 @@ public record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider
 			this.backends.ifAvailable((available) -> available.validateShared(requests));
 		}
 		this.assumptions.ifAvailable((available) -> {
-			Stream.of(LockMode.values())
-				.filter((mode) -> !this.definitions.methods(mode).isEmpty())
-				.forEach(available::use);
+			Stream.of(LockMode.values()).filter((mode) -> !users().of(mode).isEmpty()).forEach(available::use);
 			available.require();
 		});
 		LockBackends stores = this.backends.getIfAvailable();
@@ -87,13 +85,19 @@ public record LockStartCheck(LockDefinitionValidator definitions, ObjectProvider
 		this.assumptions.ifAvailable(LockAssumptions::start);
 	}
 
-	/** Call an action for each mode whose locks are in a store. */
+	private LockUsers users() {
+		return new LockUsers(this.beanFactory);
+	}
+
+	/**
+	 * Call an action for each mode whose locks need a store, as those of adapters always
+	 * do.
+	 */
 	private void forEachUsedMode(Requirement action) {
 		this.backends.ifAvailable((available) -> {
-			List<LockMode> modes = (available.transactions() != null) ? List.of(LockMode.EFFICIENCY)
-					: List.of(LockMode.values());
-			for (LockMode mode : modes) {
-				List<String> methods = this.definitions.methods(mode);
+			for (LockMode mode : LockMode.values()) {
+				boolean inTransactions = mode == LockMode.CORRECTNESS && available.transactions() != null;
+				List<String> methods = inTransactions ? users().adapters(mode) : users().of(mode);
 				if (!methods.isEmpty()) {
 					action.check(mode, available.require(mode), methods);
 				}

@@ -24,8 +24,8 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
- * Checks at startup that annotated methods can use their tables, and names all that they
- * cannot. A database that does not respond does not stop the application.
+ * Checks at startup that annotated methods and adapters can use their tables, and names
+ * all that they cannot. A database that does not respond does not stop the application.
  */
 public final class RequiredTables implements SmartInitializingSingleton, AopInfrastructureBean {
 
@@ -65,7 +65,8 @@ public final class RequiredTables implements SmartInitializingSingleton, AopInfr
 
 	private Stream<Need> needs(LockDefinitionValidator definitions) {
 		List<Need> needs = new ArrayList<>();
-		List<String> correctness = definitions.methods(LockMode.CORRECTNESS);
+		LockUsers users = new LockUsers(this.beanFactory);
+		List<String> correctness = users.of(LockMode.CORRECTNESS);
 		bean("distributedLockTransactionCheck", TransactionLockCheck.class)
 			.ifPresent((check) -> needs.add(new Need("lock_entry", correctness, check.locks()::requireTable, GUARDED)));
 		this.beanFactory.getBeanProvider(LockBackends.class).ifAvailable((backends) -> {
@@ -73,7 +74,7 @@ public final class RequiredTables implements SmartInitializingSingleton, AopInfr
 				if (((mode == LockMode.EFFICIENCY) ? backends.efficiency()
 						: backends.correctness()) instanceof JdbcLockBackend jdbc
 						&& this.beanFactory.containsBean("distributedLockTableCheck")) {
-					needs.add(new Need("lock_entry", definitions.methods(mode), jdbc::requireTable,
+					needs.add(new Need("lock_entry", users.of(mode), jdbc::requireTable,
 							"mark its DataSource bean with @LockDataSource"));
 				}
 			}
