@@ -3,6 +3,8 @@ package org.lockspring.mongodb;
 import java.util.List;
 
 import org.bson.Document;
+import org.lockspring.internal.report.OldestVersion;
+import org.lockspring.internal.report.Reporter;
 
 /**
  * What kind of server a client is connected to.
@@ -10,6 +12,13 @@ import org.bson.Document;
  * @param hello the response to the command of that name
  */
 record Deployment(Document hello) {
+
+	/** Each version has had its own number for the protocol, which was 13 in 5.0. */
+	void checkVersion(Reporter reporter) {
+		if (this.hello.get("maxWireVersion") instanceof Integer wire && wire < 13) {
+			OldestVersion.MONGODB.check((wire > 8) ? "4.4" : (wire == 8) ? "4.2" : "4.0", reporter);
+		}
+	}
 
 	boolean isReplicaSet() {
 		return this.hello.containsKey("setName");

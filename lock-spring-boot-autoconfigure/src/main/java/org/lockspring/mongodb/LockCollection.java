@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 import com.mongodb.ErrorCategory;
 import com.mongodb.MongoClientSettings;
@@ -55,14 +56,18 @@ final class LockCollection {
 	private static final Document FIELDS = new Document("owner", 1).append("token", 1)
 		.append("remaining", call("$subtract", "$expiresAt", "$$NOW"));
 
+	private static final int BAD_VALUE = 2;
+
 	private final MongoDatabase database;
 
 	private final MongoCollection<Document> documents;
 
 	private final Duration retention;
 
+	private final Reporter reporter;
+
 	/** Replace all settings that the application may have changed. Does not connect. */
-	LockCollection(MongoDatabase database, Duration retention, Duration timeout) {
+	LockCollection(MongoDatabase database, Duration retention, Duration timeout, Reporter reporter) {
 		// Unlike maxTimeMS, this timeout covers server selection, the pool and the socket
 		this.database = database.withTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
 			.withWriteConcern(WriteConcern.MAJORITY.withJournal(true))
@@ -71,6 +76,7 @@ final class LockCollection {
 			.withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry());
 		this.documents = this.database.getCollection(NAME);
 		this.retention = retention;
+		this.reporter = reporter;
 	}
 
 	String databaseName() {
@@ -82,7 +88,7 @@ final class LockCollection {
 	}
 
 	/** Check the collection, and create it with its TTL index. */
-	void prepare(Reporter reporter) {
+	void prepare() {
 		List<Document> indexes = this.documents.listIndexes().into(new ArrayList<>());
 		// The index of the ids has the collation of the collection
 		if (indexes.stream().anyMatch((index) -> "_id_".equals(index.get("name")) && index.containsKey("collation"))) {
@@ -91,17 +97,17 @@ final class LockCollection {
 					"Stop all instances, and drop the collection. The library creates it again");
 		}
 		if (indexes.stream().noneMatch((index) -> index.get("key", Document.class).containsKey("deleteAt"))) {
-			createIndex(reporter);
+			createIndex();
 		}
 	}
 
-	private void createIndex(Reporter reporter) {
+	private void createIndex() {
 		try {
-			this.documents.createIndex(Indexes.ascending("deleteAt"),
-					new IndexOptions().expireAfter(0L, TimeUnit.SECONDS));
+			write((documents) -> documents.createIndex(Indexes.ascending("deleteAt"),
+					new IndexOptions().expireAfter(0L, TimeUnit.SECONDS)));
 		}
 		catch (MongoException ex) {
-			reporter.suspect(Risk.MISSING_TTL_INDEX, this.documents.getNamespace().toString(),
+			this.reporter.suspect(Risk.MISSING_TTL_INDEX, this.documents.getNamespace().toString(),
 					"its TTL index could not be created (%s). Locks work, but their documents are never deleted"
 						.formatted(ex.getMessage()),
 					"Run: " + CREATE_INDEX);
@@ -136,8 +142,8 @@ final class LockCollection {
 	}
 
 	private StoredLock upsert(String name, List<Bson> update) {
-		return stored(Objects.requireNonNull(this.documents.findOneAndUpdate(Filters.eq(name), update,
-				new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER).projection(FIELDS))));
+		return stored(Objects.requireNonNull(write((documents) -> documents.findOneAndUpdate(Filters.eq(name), update,
+				new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER).projection(FIELDS)))));
 	}
 
 	/** Return whether the owner held the lock. */
@@ -152,16 +158,32 @@ final class LockCollection {
 	}
 
 	private boolean setExpiry(String name, String owner, Document expiry) {
-		return this.documents
-			.updateOne(Filters.and(Filters.eq(name), Filters.eq("owner", owner), Filters.expr(HELD)),
-					retained(new Document("$set", new Document("expiresAt", expiry))))
+		return write((documents) -> documents.updateOne(
+				Filters.and(Filters.eq(name), Filters.eq("owner", owner), Filters.expr(HELD)),
+				retained(new Document("$set", new Document("expiresAt", expiry)))))
 			.getMatchedCount() > 0;
 	}
 
 	void raise(String name, long token) {
-		this.documents.updateOne(Filters.eq(name),
+		write((documents) -> documents.updateOne(Filters.eq(name),
 				retained(new Document("$set", new Document("token", call("$max", "$token", token)))),
-				new UpdateOptions().upsert(true));
+				new UpdateOptions().upsert(true)));
+	}
+
+	/** A server without a journal refuses the write concern before it writes. */
+	private <T extends @Nullable Object> T write(Function<MongoCollection<Document>, T> request) {
+		try {
+			return request.apply(this.documents);
+		}
+		catch (MongoException ex) {
+			if (ex.getCode() != BAD_VALUE || !String.valueOf(ex.getMessage()).contains("journal")) {
+				throw ex;
+			}
+			this.reporter.suspect(Risk.NO_JOURNAL, "MongoDB",
+					"it runs without a journal, so a crash can lose locks and tokens, and let a second holder in",
+					"Start it without --nojournal, unless it only serves tests");
+			return request.apply(this.documents.withWriteConcern(WriteConcern.MAJORITY));
+		}
 	}
 
 	/**

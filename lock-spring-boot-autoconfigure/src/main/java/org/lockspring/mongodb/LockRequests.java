@@ -3,14 +3,11 @@ package org.lockspring.mongodb;
 import java.util.function.Supplier;
 
 import com.mongodb.MongoException;
-import com.mongodb.MongoSecurityException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 
 /** Sends the requests of the backend, and translates the driver's exceptions. */
 final class LockRequests {
-
-	private static final int UNAUTHORIZED = 13;
 
 	private LockRequests() {
 	}
@@ -18,7 +15,8 @@ final class LockRequests {
 	/**
 	 * Send requests, and wait for their result.
 	 * @param failure the start of the message
-	 * @throws LockUnavailableException which is retryable unless access was denied
+	 * @throws LockUnavailableException which is retryable unless the server has refused
+	 * for good
 	 */
 	static <T extends @Nullable Object> T send(String failure, Supplier<T> requests) {
 		// The driver sends nothing for an interrupted thread, not even a release
@@ -28,13 +26,17 @@ final class LockRequests {
 		}
 		catch (MongoException | IllegalStateException ex) {
 			// A closed client throws the latter
-			boolean denied = ex instanceof MongoSecurityException
-					|| (ex instanceof MongoException refusal && refusal.getCode() == UNAUTHORIZED);
-			throw new LockUnavailableException("%s in MongoDB: %s. %s".formatted(failure, ex.getMessage(), denied
-					? "Check the credentials, and allow the user find, insert, update and listIndexes on the collection "
-							+ LockCollection.NAME
-					: "Check that the primary and a majority of the members respond within lock.mongodb.timeout"), ex,
-					!denied);
+			MongoFailure kind = MongoFailure.of(ex);
+			String remedy = switch (kind) {
+				case DENIED ->
+					"Check the credentials, and allow the user find, insert, update and listIndexes on the collection "
+							+ LockCollection.NAME;
+				case REFUSED -> MongoFailure.REFUSAL_REMEDY;
+				case PASSING ->
+					"Check that the primary and a majority of the members respond within lock.mongodb.timeout";
+			};
+			throw new LockUnavailableException("%s in MongoDB: %s. %s".formatted(failure, ex.getMessage(), remedy), ex,
+					kind == MongoFailure.PASSING);
 		}
 		finally {
 			if (interrupted) {

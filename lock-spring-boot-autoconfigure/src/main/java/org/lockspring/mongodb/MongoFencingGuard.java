@@ -51,8 +51,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, AopInfrastructureBean {
 
-	private static final int UNAUTHORIZED = 13;
-
 	private static final int WRITE_CONFLICT = 112;
 
 	private final MongoDatabaseFactory factory;
@@ -112,8 +110,10 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 		this.prepared.add(database.getName());
 	}
 
-	private static void requireTransactions(MongoDatabase database) {
-		if (new Deployment(database.runCommand(new Document("hello", 1))).isStandalone()) {
+	private void requireTransactions(MongoDatabase database) {
+		Deployment deployment = new Deployment(database.runCommand(new Document("hello", 1)));
+		deployment.checkVersion(this.reporter);
+		if (deployment.isStandalone()) {
 			throw new InvalidLockDefinitionException("lock.fencing.mongodb.enabled",
 					"MongoDB is a standalone server, which has no transactions",
 					"Run it as a replica set (one member is enough), or remove the property and use FencedDocuments");
@@ -125,7 +125,7 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 			collection(database).createIndex();
 		}
 		catch (MongoCommandException ex) {
-			if (ex.getCode() != UNAUTHORIZED) {
+			if (MongoFailure.of(ex) != MongoFailure.DENIED) {
 				throw ex;
 			}
 			this.reporter.suspect(Risk.MISSING_TTL_INDEX, database.getName() + "." + FenceCollection.NAME,
@@ -267,12 +267,15 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 	}
 
 	private static LockUnavailableException unavailable(String action, MongoException cause) {
-		boolean denied = cause.getCode() == UNAUTHORIZED;
-		return new LockUnavailableException("The fencing guard cannot %s in MongoDB: %s. %s".formatted(action,
-				cause.getMessage(),
-				denied ? "Allow the MongoDB user find, insert and update on the collection " + FenceCollection.NAME
-						: "Check the connection and the server"),
-				cause, !denied);
+		MongoFailure kind = MongoFailure.of(cause);
+		String remedy = switch (kind) {
+			case DENIED -> "Allow the MongoDB user find, insert and update on the collection " + FenceCollection.NAME;
+			case REFUSED -> MongoFailure.REFUSAL_REMEDY;
+			case PASSING -> "Check the connection and the server";
+		};
+		return new LockUnavailableException(
+				"The fencing guard cannot %s in MongoDB: %s. %s".formatted(action, cause.getMessage(), remedy), cause,
+				kind == MongoFailure.PASSING);
 	}
 
 }

@@ -129,7 +129,7 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 					"its MongoDatabaseFactory returns a proxy, so locks could join a session and its transaction",
 					"Declare a MongoLockBackend bean with a SimpleMongoClientDatabaseFactory");
 		}
-		return new LockCollection(database, this.retention, this.timeout);
+		return new LockCollection(database, this.retention, this.timeout, this.reporter);
 	}
 
 	/** Holds no monitor, so that callers do not queue for a server that is down. */
@@ -137,7 +137,8 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		Deployment deployment = this.prepared.get(collection.databaseName());
 		if (deployment == null) {
 			deployment = collection.deployment();
-			collection.prepare(this.reporter);
+			deployment.checkVersion(this.reporter);
+			collection.prepare();
 			this.prepared.put(collection.databaseName(), deployment);
 		}
 		return deployment;

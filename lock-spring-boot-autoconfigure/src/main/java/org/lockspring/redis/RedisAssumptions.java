@@ -10,10 +10,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Assumption;
+import org.lockspring.internal.report.OldestVersion;
+import org.lockspring.internal.report.Reporter;
 import org.springframework.data.redis.connection.RedisClusterConnection;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -47,6 +50,8 @@ final class RedisAssumptions {
 
 	private final KeylessCommands keyless;
 
+	private final Reporter reporter = new Reporter();
+
 	/** The server's time at the previous check, in milliseconds. */
 	private long time;
 
@@ -61,8 +66,13 @@ final class RedisAssumptions {
 		this.keyless = keyless;
 	}
 
+	Reporter reporter() {
+		return this.reporter;
+	}
+
 	List<Assumption> check(LockMode mode) {
 		Answer info = ask("INFO", RedisServerCommands::info);
+		info.checkVersions(this.reporter);
 		List<Assumption> assumptions = new ArrayList<>();
 		assumptions.add(Assumption.ofApplication(mode));
 		assumptions.add(noEviction(info, mode));
@@ -228,6 +238,11 @@ final class RedisAssumptions {
 	 * @param failure why there are none; empty if there are
 	 */
 	record Answer(Properties settings, String failure) {
+
+		void checkVersions(Reporter reporter) {
+			Stream.of(get("redis_version").split(", ", -1))
+				.forEach((each) -> OldestVersion.REDIS.check(each, reporter));
+		}
 
 		/** Return the different values of a setting; empty if there is none. */
 		String get(String name) {

@@ -287,6 +287,7 @@ public final class RedisLockBackend
 	@Override
 	public void setApplicationContext(ApplicationContext context) {
 		this.channels.reporter().join(context);
+		this.assumptions.reporter().join(context);
 		if (context instanceof ConfigurableApplicationContext closeable) {
 			this.commands.stopped().setContext(closeable);
 		}

@@ -33,8 +33,11 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.redis.RedlockRound.Result;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.data.redis.connection.convert.Converters;
 
@@ -53,7 +56,7 @@ import org.springframework.data.redis.connection.convert.Converters;
  *
  * @since 0.1.0
  */
-public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfrastructureBean {
+public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final int MAX_ATTEMPTS = 4;
 
@@ -70,6 +73,8 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 
 	private final Semaphore pendingReleases = new Semaphore(1000);
 
+	private final Reporter reporter = new Reporter();
+
 	private volatile boolean closed;
 
 	/**
@@ -84,6 +89,11 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 		this.settings = settings;
 		this.nodes = new RedlockNodes(settings, ssl);
 		this.nodes.join();
+	}
+
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	@Override
@@ -388,7 +398,9 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 		Assumption clocks = Assumption.unchecked("The servers' clocks run at the same speed as ours, to within 1 %")
 			.withEarlyEnd(mode, "chronyc tracking");
 		Assumption application = Assumption.ofApplication(mode);
-		Assumption eviction = RedisAssumptions.noEviction(memory(), mode);
+		RedisAssumptions.Answer info = info();
+		info.checkVersions(this.reporter);
+		Assumption eviction = RedisAssumptions.noEviction(info, mode);
 		return (mode == LockMode.EFFICIENCY) ? List.of(independence, application, eviction, clocks) : List
 			.of(independence, application, eviction, Assumption.unchecked(
 					"At most %d servers lose their memory within one quarantine, or the servers' clocks differ by less than the quarantine of %s"
@@ -398,8 +410,8 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, AopInfr
 					clocks);
 	}
 
-	/** Ask all servers for their memory settings. */
-	private RedisAssumptions.Answer memory() {
+	/** Ask all servers for their versions and memory settings. */
+	private RedisAssumptions.Answer info() {
 		Properties settings = new Properties();
 		for (RedlockNode node : this.nodes.all()) {
 			try {

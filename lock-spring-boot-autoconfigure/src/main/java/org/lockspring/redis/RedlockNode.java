@@ -81,7 +81,7 @@ final class RedlockNode {
 
 	/** Ask the server for its memory settings. */
 	CompletableFuture<String> info() {
-		return connection().thenCompose((open) -> open.redis().async().info("memory"));
+		return connection().thenCompose((open) -> open.redis().async().info());
 	}
 
 	/** Return the current connection, which may not be open yet. */

@@ -3,7 +3,9 @@ package org.lockspring.sql;
 import java.util.List;
 import java.util.Map;
 
-/** H2. */
+import org.lockspring.internal.report.OldestVersion;
+
+/** One version of H2. */
 final class H2Dialect extends SqlDialect {
 
 	private static final String ACQUIRE = """
@@ -46,9 +48,21 @@ final class H2Dialect extends SqlDialect {
 				AND NOT EXISTS (SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token)
 			THEN UPDATE SET token = :token, owner = asked.holder, updated_at = {time}""";
 
+	/** Before 2.2, only the session's LOCK_TIMEOUT ends a wait. */
+	private final boolean limitsWait;
+
+	H2Dialect(String version) {
+		this.limitsWait = !version.matches("(1|2\\.[01])\\..*");
+	}
+
 	@Override
 	public boolean supports(String product) {
 		return product.equalsIgnoreCase("H2");
+	}
+
+	@Override
+	OldestVersion oldest() {
+		return OldestVersion.H2;
 	}
 
 	@Override
@@ -89,6 +103,9 @@ final class H2Dialect extends SqlDialect {
 
 	@Override
 	public String limitWait(String sql, boolean brief) {
+		if (!this.limitsWait) {
+			return super.limitWait(sql, brief);
+		}
 		return sql.replace("{name}", "COALESCE((SELECT name FROM lock_entry WHERE name = :name FOR UPDATE "
 				+ (brief ? "WAIT 0.1" : "NOWAIT") + "), :name)");
 	}

@@ -135,7 +135,7 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 	private SqlDialect dialect(String product, String version) {
 		// MySQL's drivers report MariaDB only in the version
 		Stream<SqlDialect> builtIn = Stream.of(new PostgreSqlDialect(), new MariaDbDialect(version),
-				new MySqlDialect(version), new H2Dialect(), new OracleDialect(), new SqlServerDialect());
+				new MySqlDialect(version), new H2Dialect(version), new OracleDialect(), new SqlServerDialect());
 		return Stream.concat(this.dialects.stream(), builtIn)
 			.filter((dialect) -> dialect.supports(product))
 			.findFirst()

@@ -6,6 +6,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.report.OldestVersion;
 
 /** One version of MariaDB, with either driver. */
 final class MariaDbDialect extends InnoDbDialect {
@@ -43,6 +44,11 @@ final class MariaDbDialect extends InnoDbDialect {
 	@Override
 	public boolean supports(String product) {
 		return (product + this.version).toLowerCase(Locale.ROOT).contains("mariadb");
+	}
+
+	@Override
+	OldestVersion oldest() {
+		return OldestVersion.MARIADB;
 	}
 
 	@Override

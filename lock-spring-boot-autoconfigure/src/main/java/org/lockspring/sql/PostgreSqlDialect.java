@@ -5,6 +5,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
 
+import org.lockspring.internal.report.OldestVersion;
+
 /** PostgreSQL. All settings are local to a transaction, so that PgBouncer leaks none. */
 final class PostgreSqlDialect extends SqlDialect {
 
@@ -64,6 +66,11 @@ final class PostgreSqlDialect extends SqlDialect {
 	@Override
 	public boolean supports(String product) {
 		return product.toLowerCase(Locale.ROOT).contains("postgresql");
+	}
+
+	@Override
+	OldestVersion oldest() {
+		return OldestVersion.POSTGRESQL;
 	}
 
 	@Override

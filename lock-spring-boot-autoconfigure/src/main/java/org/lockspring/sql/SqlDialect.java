@@ -3,6 +3,9 @@ package org.lockspring.sql;
 import java.time.Duration;
 import java.util.List;
 
+import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.report.OldestVersion;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -199,6 +202,11 @@ public abstract class SqlDialect implements AopInfrastructureBean {
 	 */
 	public SqlSetting.Finding inspect(SqlSetting setting, SqlSession session) {
 		return SqlSetting.Finding.UNKNOWN;
+	}
+
+	/** Return the oldest tested version; {@code null} if none is known. */
+	@Nullable OldestVersion oldest() {
+		return null;
 	}
 
 	/** Ask a server whether it fits this dialect. Must not take a snapshot in InnoDB. */

@@ -3,6 +3,7 @@ package org.lockspring.databases;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.CurrentPostgresServer;
+import org.lockspring.testing.InstalledServer;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PgBouncer;
 import org.lockspring.testing.PostgresServer;
@@ -24,6 +25,36 @@ class OtherServersTests {
 		@Override
 		DriverManagerDataSource createDatabase() {
 			return closeAtTheEnd(MySqlServer.startCurrent()).freshDatabase();
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mysql-oldest")
+	class OldestMySql extends ShortContract {
+
+		OldestMySql() {
+			super(Engine.MYSQL);
+		}
+
+		@Override
+		DriverManagerDataSource createDatabase() {
+			return closeAtTheEnd(MySqlServer.startOldest()).freshDatabase();
+		}
+
+	}
+
+	@Nested
+	@UsesServer("postgresql-oldest")
+	class OldestPostgres extends ShortContract {
+
+		OldestPostgres() {
+			super(Engine.POSTGRESQL);
+		}
+
+		@Override
+		DriverManagerDataSource createDatabase() {
+			return closeAtTheEnd(new CurrentPostgresServer(InstalledServer.POSTGRESQL_OLDEST)).database();
 		}
 
 	}

@@ -25,6 +25,8 @@ import org.bson.Document;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
@@ -266,6 +268,21 @@ class MongoLockBackendTests {
 	void deniedWriteIsPermanent() {
 		failNext("findAndModify", 13);
 		assertRefused(this.backend, false, "find, insert, update");
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 2, 115, 168, 40324 })
+	void requestThatTheServerNeverAcceptsIsPermanent(int code) {
+		failNext("findAndModify", code);
+		assertRefused(this.backend, false, "a retry cannot help");
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 24, 112, 11601, 16500 })
+	void passingErrorStaysRetryable(int code) {
+		failNext("findAndModify", code);
+		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> this.backend.acquire(attempt()))
+			.matches(LockUnavailableException::isRetryable);
 	}
 
 	@Test

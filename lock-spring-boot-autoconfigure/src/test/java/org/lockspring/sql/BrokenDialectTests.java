@@ -42,7 +42,7 @@ class BrokenDialectTests {
 
 	@Test
 	void transactionThatOnlyReadsItsRow() {
-		assertCaught(new EmulatedDialect(new H2Dialect(), (sql) -> sql) {
+		assertCaught(new EmulatedDialect(new H2Dialect("2.4"), (sql) -> sql) {
 
 			@Override
 			public List<SqlRow> lock(TransactionSession session, SqlText statement, RowLock row) {
@@ -54,7 +54,7 @@ class BrokenDialectTests {
 	}
 
 	private static SqlDialect h2With(String correct, String wrong) {
-		return new EmulatedDialect(new H2Dialect(), (sql) -> sql.replace(correct, wrong));
+		return new EmulatedDialect(new H2Dialect("2.4"), (sql) -> sql.replace(correct, wrong));
 	}
 
 	private static void assertCaught(SqlDialect dialect, Consumer<SqlDialectContract> test) {

@@ -18,7 +18,7 @@ class EmulatedDialect extends SqlDialect {
 
 	private static final String UTC = "CAST(CURRENT_TIMESTAMP AT TIME ZONE 'UTC' AS TIMESTAMP(6))";
 
-	private final SqlDialect h2 = new H2Dialect();
+	private final SqlDialect h2 = new H2Dialect("2.4");
 
 	private final SqlDialect dialect;
 

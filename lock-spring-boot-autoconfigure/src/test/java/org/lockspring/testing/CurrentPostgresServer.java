@@ -26,15 +26,23 @@ public final class CurrentPostgresServer implements AutoCloseable {
 
 	private final int port = FreePorts.next();
 
+	private final InstalledServer version;
+
 	private final ServerProcess process;
 
 	/** Start a server without {@code fsync}. */
 	public CurrentPostgresServer() {
-		this("initdb", List.of("--auth=trust", "--encoding=UTF8", "--no-locale"), Duration.ZERO);
+		this(InstalledServer.POSTGRESQL_CURRENT);
 	}
 
-	private CurrentPostgresServer(String initializer, List<String> options, Duration lag) {
-		Path program = InstalledServer.POSTGRESQL_CURRENT.program();
+	/** Start a server of another version. */
+	public CurrentPostgresServer(InstalledServer version) {
+		this(version, "initdb", List.of("--auth=trust", "--encoding=UTF8", "--no-locale"), Duration.ZERO);
+	}
+
+	private CurrentPostgresServer(InstalledServer version, String initializer, List<String> options, Duration lag) {
+		this.version = version;
+		Path program = version.program();
 		Path data = this.directory.resolve("data");
 		List<String> command = new ArrayList<>(List.of(program.resolveSibling(initializer).toString(),
 				"--pgdata=" + data, "--username=postgres", "--no-sync"));
@@ -68,13 +76,13 @@ public final class CurrentPostgresServer implements AutoCloseable {
 	 * @return the replica, which the caller closes
 	 */
 	public CurrentPostgresServer startReplica(Duration lag) {
-		return new CurrentPostgresServer("pg_basebackup",
+		return new CurrentPostgresServer(this.version, "pg_basebackup",
 				List.of("--host=127.0.0.1", "--port=" + this.port, "--checkpoint=fast", "--write-recovery-conf"), lag);
 	}
 
 	private boolean answers() {
 		try (Connection connection = database().getConnection()) {
-			TestServers.started(InstalledServer.POSTGRESQL_CURRENT.label(),
+			TestServers.started(this.version.label(),
 					connection.getMetaData().getDatabaseProductVersion() + " (process)");
 			return true;
 		}

@@ -19,6 +19,12 @@ public enum InstalledServer {
 
 	MYSQL_CURRENT("mysqld", false),
 
+	MYSQL_OLDEST("mysqld", false),
+
+	POSTGRESQL_OLDEST("postgres", false),
+
+	MONGODB_OLDEST("mongod", false),
+
 	POSTGRESQL_CURRENT("postgres", false),
 
 	REDIS_CURRENT("redis-server", false),

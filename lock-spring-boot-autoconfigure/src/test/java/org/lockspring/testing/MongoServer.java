@@ -33,16 +33,20 @@ public final class MongoServer implements AutoCloseable {
 	private final MongoClient client;
 
 	private MongoServer(List<String> launcher, String... options) {
+		this(InstalledServer.MONGODB, launcher, options);
+	}
+
+	private MongoServer(InstalledServer version, List<String> launcher, String... options) {
 		List<String> command = new ArrayList<>(launcher);
-		command.addAll(List.of(InstalledServer.MONGODB.program().toString(), "--dbpath", this.directory.toString(),
-				"--bind_ip", "127.0.0.1", "--port", String.valueOf(this.port), "--nounixsocket",
-				"--wiredTigerCacheSizeGB", "0.25", "--setParameter", "enableTestCommands=1"));
+		command.addAll(List.of(version.program().toString(), "--dbpath", this.directory.toString(), "--bind_ip",
+				"127.0.0.1", "--port", String.valueOf(this.port), "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25",
+				"--setParameter", "enableTestCommands=1"));
 		command.addAll(List.of(options));
 		this.process = ServerProcess.start(this.directory, command);
 		await(() -> this.process.log().contains("Waiting for connections"));
 		this.client = MongoClients
 			.create("mongodb://127.0.0.1:" + this.port + "/?directConnection=true&uuidRepresentation=standard");
-		TestServers.started("mongodb", admin(new Document("buildInfo", 1)).getString("version") + " (process)");
+		TestServers.started(version.label(), admin(new Document("buildInfo", 1)).getString("version") + " (process)");
 	}
 
 	/**
@@ -51,6 +55,11 @@ public final class MongoServer implements AutoCloseable {
 	 */
 	public static MongoServer startStandalone() {
 		return new MongoServer(List.of());
+	}
+
+	/** Start a standalone server of the oldest supported version. */
+	public static MongoServer startOldest(String... options) {
+		return new MongoServer(InstalledServer.MONGODB_OLDEST, List.of(), options);
 	}
 
 	/**

@@ -15,7 +15,7 @@ public final class MySqlServer {
 
 	/** Without TLS, a connection takes a fraction of the time. */
 	private static final List<String> LEAN = List.of("--skip-log-bin", "--performance-schema=OFF", "--mysqlx=OFF",
-			"--innodb-redo-log-capacity=8M", "--innodb-doublewrite=OFF", "--innodb-use-native-aio=OFF",
+			"--loose-innodb-redo-log-capacity=8M", "--innodb-doublewrite=OFF", "--innodb-use-native-aio=OFF",
 			"--auto-generate-certs=OFF", "--tls-version=");
 
 	private MySqlServer() {
@@ -37,6 +37,11 @@ public final class MySqlServer {
 	 */
 	public static InnoDbServer startCurrent() {
 		return new InnoDbServer(product(InstalledServer.MYSQL_CURRENT));
+	}
+
+	/** Start a dedicated server of the oldest supported version. */
+	public static InnoDbServer startOldest() {
+		return new InnoDbServer(product(InstalledServer.MYSQL_OLDEST));
 	}
 
 	/**
