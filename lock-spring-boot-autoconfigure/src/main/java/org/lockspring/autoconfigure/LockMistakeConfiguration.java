@@ -19,7 +19,11 @@ import org.lockspring.internal.check.BackendMoveCheck;
 import org.lockspring.internal.check.DeclaredRisks;
 import org.lockspring.internal.check.MigrationNamespaceCheck;
 import org.lockspring.internal.check.ModeConflictCheck;
+import org.lockspring.internal.check.MongoDatabaseCheck;
+import org.lockspring.internal.check.MongoTraces;
 import org.lockspring.internal.check.PropertyCheck;
+import org.lockspring.internal.check.SqlTraces;
+import org.lockspring.internal.check.TraceSource;
 import org.lockspring.internal.check.UnusedRedisCheck;
 import org.lockspring.internal.report.Declarations;
 import org.lockspring.internal.report.Report;
@@ -40,6 +44,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.util.StringUtils;
 
@@ -84,6 +89,44 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 		return new ModeConflictCheck(backends, definitions, Reporter.of(mistakes));
 	}
 
+	@Bean
+	BackendMoveCheck distributedLockBackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties,
+			LockSettings settings, ObjectProvider<TraceSource> sources) {
+		return new BackendMoveCheck(beanFactory, unnamed(properties), settings.namespace(), sources.stream().toList(),
+				Reporter.of(beanFactory), new AtomicReference<>());
+	}
+
+	/** Return the modes whose backend is not named, each with its property. */
+	private static Map<LockMode, String> unnamed(LockProperties properties) {
+		return Stream.of(LockMode.values())
+			.filter((mode) -> ((mode == LockMode.EFFICIENCY) ? properties.efficiency().backend()
+					: properties.correctness().backend()) == null)
+			.collect(Collectors.toMap(Function.identity(), LockBackendType::property));
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(value = MongoDatabaseFactory.class, name = "com.mongodb.client.MongoClient")
+	static class Mongo implements AopInfrastructureBean {
+
+		@Bean
+		MongoTraces distributedLockMongoTraces(ObjectProvider<MongoDatabaseFactory> factories,
+				LockProperties properties) {
+			return new MongoTraces(factories, properties.mongodb().timeout());
+		}
+
+		@Bean
+		MongoDatabaseCheck distributedLockMongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory,
+				Environment environment) {
+			Binder binder = Binder.get(environment);
+			return new MongoDatabaseCheck(beanFactory,
+					Stream
+						.of("spring.mongodb.database", "spring.mongodb.uri", "spring.data.mongodb.database",
+								"spring.data.mongodb.uri")
+						.anyMatch((property) -> binder.bind(property, String.class).isBound()));
+		}
+
+	}
+
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(JdbcTemplate.class)
 	@Import(LockTablesConfiguration.class)
@@ -96,24 +139,14 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 		}
 
 		@Bean
-		BackendMoveCheck distributedLockBackendMoveCheck(ListableBeanFactory beanFactory, LockProperties properties,
-				LockSettings settings, LockTables tables, ObjectProvider<DataSource> dataSource,
+		SqlTraces distributedLockSqlTraces(ListableBeanFactory beanFactory, LockProperties properties,
+				LockTables tables, ObjectProvider<DataSource> dataSource,
 				@LockDataSource ObjectProvider<DataSource> lockDataSource) {
-			return new BackendMoveCheck(beanFactory, unnamed(properties),
-					Stream.of(LockBackendType.values()).map(LockBackendType::backendName).toList(),
-					settings.namespace(), tables, properties.jdbc().timeout(),
-					() -> properties.fencing().jdbc().resolve(beanFactory),
+			return new SqlTraces(beanFactory,
+					Stream.of(LockBackendType.values()).map(LockBackendType::backendName).toList(), tables,
+					properties.jdbc().timeout(), () -> properties.fencing().jdbc().resolve(beanFactory),
 					() -> Optional.ofNullable(lockDataSource.getIfUnique())
-						.or(() -> Optional.ofNullable(dataSource.getIfUnique())),
-					Reporter.of(beanFactory), new AtomicReference<>());
-		}
-
-		/** Return the modes whose backend is not named, each with its property. */
-		private static Map<LockMode, String> unnamed(LockProperties properties) {
-			return Stream.of(LockMode.values())
-				.filter((mode) -> ((mode == LockMode.EFFICIENCY) ? properties.efficiency().backend()
-						: properties.correctness().backend()) == null)
-				.collect(Collectors.toMap(Function.identity(), LockBackendType::property));
+						.or(() -> Optional.ofNullable(dataSource.getIfUnique())));
 		}
 
 	}

@@ -25,6 +25,7 @@ import org.lockspring.jdbc.LockTraces;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.MariaDbServer;
+import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -32,8 +33,10 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -93,6 +96,32 @@ class BackendMoveTests {
 		});
 		this.withRedis.withPropertyValues("lock.on-mistake=fail")
 			.run((context) -> assertThat(context).getFailure().isInstanceOf(InvalidLockDefinitionException.class));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "redis", "jdbc" })
+	@Tag("slow")
+	@UsesServer("mongodb")
+	void addingAStoreBesideMongoDbIsReported(String added) {
+		MongoDatabaseFactory mongo = MongoServer.shared().newDatabase();
+		ApplicationContextRunner before = new ApplicationContextRunner()
+			.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class))
+			.withBean(MongoDatabaseFactory.class, () -> MongoServer.shared().connect(mongo))
+			.withPropertyValues("lock.namespace=shop.eu", "lock.mongodb.timeout=1m");
+		ApplicationContextRunner after = added.equals("jdbc") ? before.withBean(DataSource.class, () -> this.database)
+				: before.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
+					.withClassLoader(new FilteredClassLoader("org.springframework.jdbc"))
+					.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port());
+		lock(before.withPropertyValues("lock.namespace=shop-eu"), LockMode.EFFICIENCY);
+		assertThat(reports(after)).isEmpty();
+		lock(before, LockMode.EFFICIENCY);
+		assertThat(reports(before)).isEmpty();
+		assertThat(reports(after)).singleElement()
+			.asString()
+			.contains("now in '" + added + "'", "had them in 'mongodb'", "set lock.efficiency.backend=mongodb");
+		after.withPropertyValues("lock.on-mistake=fail")
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("had them in 'mongodb'"));
+		assertThat(reports(after, "lock.efficiency.backend=mongodb")).isEmpty();
 	}
 
 	@Test

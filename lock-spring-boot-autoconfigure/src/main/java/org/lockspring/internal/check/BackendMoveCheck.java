@@ -1,37 +1,32 @@
 package org.lockspring.internal.check;
 
+import org.lockspring.internal.check.TraceSource.Search;
+import org.lockspring.internal.check.TraceSource.Trace;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-
-import javax.sql.DataSource;
-
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
-import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.jdbc.LockTraces;
-import org.lockspring.sql.LockTables;
-
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
@@ -41,18 +36,14 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * Reports locks that have moved to another store because the class path has changed. No
- * property names their backend, and the database has traces of a different one.
+ * property names their backend, and a store of the application has traces of a different
+ * one.
  *
  * @param unnamed the modes whose backend is not named, each with its property
- * @param backendNames the names that such a property can have
- * @param timeout how long the start waits for the response
- * @param lockDatabase where the backend 'jdbc' would have its table
  * @param running the search that continues in the background, if there is one
  */
-public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, String> unnamed,
-		List<String> backendNames, String namespace, LockTables tables, Duration timeout,
-		Supplier<DataSource> guardedDatabase, Supplier<Optional<DataSource>> lockDatabase, Reporter reporter,
-		AtomicReference<CompletableFuture<?>> running)
+public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, String> unnamed, String namespace,
+		List<TraceSource> sources, Reporter reporter, AtomicReference<CompletableFuture<?>> running)
 		implements
 			SmartInitializingSingleton,
 			DisposableBean,
@@ -60,22 +51,38 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 
 	private static final Log logger = LogFactory.getLog(BackendMoveCheck.class);
 
-	/** All that a database that is down can add to the startup time. */
+	/** All that a store that is down can add to the startup time. */
 	private static final Duration CONNECTION_WAIT = Duration.ofSeconds(1);
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		List<Search> searches = List.of();
+		Map<LockMode, String> chosen = new EnumMap<>(LockMode.class);
+		Set<String> used = new HashSet<>();
 		try {
 			if (this.beanFactory.containsBean("distributedLockBackends")) {
-				searches = searches();
+				LockBackends backends = this.beanFactory.getBean(LockBackends.class);
+				for (LockMode mode : LockMode.values()) {
+					Optional.ofNullable(backends.get(mode)).ifPresent((backend) -> {
+						used.add(backend.name());
+						if (this.unnamed.containsKey(mode) && isAutoConfigured(backend)) {
+							chosen.put(mode, backend.name());
+						}
+					});
+				}
 			}
 		}
 		catch (BeansException ex) {
-			logger.debug("A lazy DataSource cannot be created, and the locks may not need it", ex);
+			logger.debug("A lazy store cannot be created, and no lock may need it", ex);
+			return;
 		}
-		if (!searches.isEmpty()) {
-			run(searches);
+		if (!chosen.isEmpty()) {
+			// All findings have the same remedy
+			AtomicBoolean first = new AtomicBoolean(true);
+			this.sources.forEach((source) -> run(searches(source, chosen, used), (trace, fail) -> {
+				if (first.getAndSet(false)) {
+					this.reporter.report(describe(trace, chosen), fail);
+				}
+			}));
 		}
 	}
 
@@ -88,80 +95,50 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 		}
 	}
 
-	private List<Search> searches() {
-		LockBackends backends = this.beanFactory.getBean(LockBackends.class);
-		String efficiency = implicit(backends.efficiency(), LockMode.EFFICIENCY);
-		String correctness = implicit(backends.correctness(), LockMode.CORRECTNESS);
-		List<Search> searches = new ArrayList<>();
-		StoredNames names = new StoredNames(this.namespace);
-		// While one mode uses the table, its rows say nothing about the other mode
-		if ((efficiency != null || correctness != null) && !isJdbc(backends.efficiency())
-				&& !isJdbc(backends.correctness())) {
-			DataSource database = this.lockDatabase.get().orElse(null);
-			if (database != null) {
-				searches.add(new Search(database, (traces) -> traces.hasEntries(names.prefix())
-						? Optional.of(move("jdbc", "lock_entry", efficiency, correctness)) : Optional.empty()));
-			}
-		}
-		if (correctness != null && this.beanFactory.containsBean("distributedLockJdbcFencingGuard")) {
-			searches.add(new Search(this.guardedDatabase.get(), (traces) -> formerCorrectness(traces, correctness)));
-		}
-		return searches;
-	}
-
-	/** Return the name of a backend that neither a property nor a bean has chosen. */
-	private @Nullable String implicit(@Nullable LockBackend backend, LockMode mode) {
-		boolean autoConfigured = Arrays.stream(this.beanFactory.getBeanNamesForType(LockBackend.class, false, false))
+	private boolean isAutoConfigured(LockBackend backend) {
+		return Arrays.stream(this.beanFactory.getBeanNamesForType(LockBackend.class, false, false))
 			.anyMatch((name) -> name.startsWith("distributedLock") && this.beanFactory.getBean(name).equals(backend));
-		return (backend != null && this.unnamed.containsKey(mode) && autoConfigured) ? backend.name() : null;
 	}
 
-	private static boolean isJdbc(@Nullable LockBackend backend) {
-		return backend != null && backend.name().equals("jdbc");
-	}
-
-	private Optional<Move> formerCorrectness(LockTraces traces, String correctness) {
-		if (traces.hasEntries(StoredNames.inTransactions(this.namespace).prefix())) {
-			return Optional.of(move("transaction", "lock_entry", null, correctness));
+	private List<Search> searches(TraceSource source, Map<LockMode, String> chosen, Set<String> used) {
+		try {
+			return source.searches(this.namespace, chosen, used);
 		}
-		Set<String> origins = traces.tokenOrigins(new StoredNames(this.namespace).prefix());
-		// A guard of the application can give its tokens any origin
-		return this.backendNames.stream()
-			.filter((former) -> !former.equals(correctness) && origins.contains(former))
-			.findFirst()
-			.map((former) -> move(former, "lock_fence", null, correctness));
+		catch (BeansException ex) {
+			logger.debug("A lazy connection cannot be created, and the locks may not need it", ex);
+			return List.of();
+		}
 	}
 
-	private Move move(String former, String table, @Nullable String efficiency, @Nullable String correctness) {
-		Map<String, String> current = new LinkedHashMap<>();
-		if (efficiency != null) {
-			current.put(this.unnamed.get(LockMode.EFFICIENCY), efficiency);
+	/**
+	 * Search on another thread, because a driver may wait for minutes to connect.
+	 * @param finding receives a trace, and whether it stops the application
+	 */
+	private void run(List<Search> searches, BiConsumer<Trace, Boolean> finding) {
+		if (searches.isEmpty()) {
+			return;
 		}
-		if (correctness != null) {
-			current.put(this.unnamed.get(LockMode.CORRECTNESS), correctness);
-		}
-		return new Move(former, this.tables.rename(table), current);
-	}
-
-	/** Search on another thread, because a driver may wait for minutes to connect. */
-	private void run(List<Search> searches) {
 		CompletableFuture<Boolean> connected = new CompletableFuture<>();
 		SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor("lock-backend-check-");
 		executor.setDaemon(true);
-		CompletableFuture<Optional<Move>> found = CompletableFuture
-			.supplyAsync(() -> find(searches, () -> connected.complete(true)), executor)
+		CompletableFuture<Optional<Trace>> found = CompletableFuture
+			.supplyAsync(() -> searches.stream()
+				.flatMap((search) -> search.question().apply(() -> connected.complete(true)).stream())
+				.findFirst(), executor)
 			.exceptionally((ex) -> {
-				logger.debug("The database does not tell where the locks have been", ex);
+				logger.debug("A store does not tell where the locks have been", ex);
 				return Optional.empty();
 			});
 		// The start does not wait for a warning
 		if (this.reporter.isFailing() && await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
-				&& await(found, this.timeout)) {
-			found.join().map(this::describe).ifPresent(this.reporter::report);
+				&& await(found, searches.get(0).timeout())) {
+			found.join().ifPresent((trace) -> finding.accept(trace, true));
 		}
 		else {
-			this.running.set(found
-				.thenAccept((move) -> move.map(this::describe).ifPresent((late) -> this.reporter.report(late, false))));
+			CompletableFuture<?> late = found
+				.thenAccept((result) -> result.ifPresent((trace) -> finding.accept(trace, false)));
+			CompletableFuture<?> earlier = this.running.get();
+			this.running.set((earlier != null) ? CompletableFuture.allOf(earlier, late) : late);
 		}
 	}
 
@@ -171,46 +148,25 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 			.join();
 	}
 
-	private Optional<Move> find(List<Search> searches, Runnable connected) {
-		return searches.stream()
-			.flatMap((search) -> LockTraces.read(search.database(), this.tables, this.timeout, (traces) -> {
-				connected.run();
-				return search.question().apply(traces);
-			}).stream())
-			.findFirst();
-	}
-
-	private Report describe(Move move) {
-		return new Report(Risk.BACKEND_MOVED, true, String.join(" and ", move.current().keySet()),
+	private Report describe(Trace trace, Map<LockMode, String> chosen) {
+		List<LockMode> modes = trace.modes().stream().sorted().toList();
+		return new Report(Risk.BACKEND_MOVED, true, join(modes, this.unnamed::get),
 				("no backend is named, so the locks are now in '%s', but %s shows that the namespace %s had them in '%s'. "
 						+ "Instances that still use it are not excluded, and CORRECTNESS keys with tokens from there "
 						+ "fail at the call")
-					.formatted(move.current().values().iterator().next(), move.table(),
-							LockRequest.describe(this.namespace), move.former()),
+					.formatted(chosen.get(modes.get(0)), trace.place(), LockRequest.describe(this.namespace),
+							trace.former()),
 				("To keep the locks where they were, set %s, with its client on the class path. To move them, stop the old "
-						+ "instances, run \"DELETE FROM %s WHERE namespace = '%s'\" if you use CORRECTNESS, and set %s")
-					.formatted(move.assignments((backend) -> move.former()), this.tables.rename("lock_fence"),
-							move.former(), move.assignments(UnaryOperator.identity())));
+						+ "instances%s, and set %s")
+					.formatted(join(modes, (mode) -> this.unnamed.get(mode) + "=" + trace.former()),
+							this.sources.stream()
+								.map((source) -> source.preparation(trace.former()))
+								.collect(Collectors.joining()),
+							join(modes, (mode) -> this.unnamed.get(mode) + "=" + chosen.get(mode))));
 	}
 
-	private record Search(DataSource database, Function<LockTraces, Optional<Move>> question) {
-
-	}
-
-	/**
-	 * Evidence of a move.
-	 *
-	 * @param current the backend that applies for each unset property
-	 */
-	private record Move(String former, String table, Map<String, String> current) {
-
-		String assignments(UnaryOperator<String> backend) {
-			return this.current.entrySet()
-				.stream()
-				.map((each) -> each.getKey() + "=" + backend.apply(each.getValue()))
-				.collect(Collectors.joining(" and "));
-		}
-
+	private static String join(List<LockMode> modes, Function<LockMode, @Nullable String> text) {
+		return modes.stream().map(text).collect(Collectors.joining(" and "));
 	}
 
 }
