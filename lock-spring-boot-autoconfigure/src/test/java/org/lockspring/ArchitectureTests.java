@@ -96,6 +96,8 @@ class ArchitectureTests {
 
 	private static final String ADAPTER = "internal.adapter";
 
+	private static final String PLACE = "internal.place";
+
 	private static final String KEYS = "internal.keys";
 
 	private static final String REDISSON = "internal.redisson";
@@ -396,8 +398,8 @@ class ArchitectureTests {
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
 		for (Set<String> names : List.of(
-				Set.of("fencing", "backend", "sql", REPORT, KEYS, SUBMISSION, STATE, DATA_SOURCES, "core", "leader",
-						"once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
+				Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, STATE, DATA_SOURCES, "core",
+						"leader", "once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
 				LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
@@ -408,6 +410,7 @@ class ArchitectureTests {
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
 		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root");
 		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root");
+		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
 		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, "root", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
 		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing");
@@ -415,7 +418,8 @@ class ArchitectureTests {
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
-				.mayOnlyAccessLayers(REPORT, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing", "internal");
+				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing",
+						"internal");
 		}
 		// No backend: its library may be absent at run time
 		layers = layers.whereLayer("core").mayOnlyAccessLayers(KEYS, REPORT, "backend", "root", "fencing", "internal");
@@ -444,7 +448,7 @@ class ArchitectureTests {
 				below.add("backend"); // a store, whose faults also end leases
 			}
 			if (entrance.equals(REDISSON)) {
-				below.add("backend"); // it decorates the stores
+				below.addAll(List.of("backend", PLACE)); // it decorates the stores
 			}
 			if (entrance.equals("annotation")) {
 				below.addAll(List.of(SUBMISSION, KEYS));

@@ -43,7 +43,9 @@ public enum PrivateMember {
 			"an entity that its @SQLRestriction hides counts as deleted"),
 
 	LOADER_QUERY("org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl", "namedQueryMemento",
-			"an entity with a custom loader may not be compared with its row");
+			"an entity with a custom loader may not be compared with its row"),
+
+	REDISSON_COMMANDS("org.redisson.RedissonObject", "commandExecutor", "the locks in lock.redisson.names fail");
 
 	private final String owner;
 

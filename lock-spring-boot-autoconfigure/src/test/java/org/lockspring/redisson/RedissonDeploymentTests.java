@@ -162,7 +162,8 @@ class RedissonDeploymentTests {
 			soon().until(() -> store(context).list(10).isEmpty() && !old.getLock("a" + this.key).isLocked());
 			assertThat(locks(context).findHolder(this.key)).isPresent();
 			this.rlock.unlockAsync(OLD).get();
-			assertThat(locks(context).findHolder(this.key)).isEmpty();
+			// Redisson may still wait for the caller that has given up
+			soon().until(() -> locks(context).findHolder(this.key).isEmpty());
 		});
 	}
 
@@ -265,7 +266,7 @@ class RedissonDeploymentTests {
 	}
 
 	@Test
-	void handOverGivesTheRLockTheTtlOfTheNextHolder() {
+	void nextHolderHasAnRLockOfItsOwn() {
 		LockRequest wanted = this.request.withMode(LockMode.CORRECTNESS).withWaitTime(PATIENCE);
 		this.instance.withPropertyValues("lock.hand-over.max-time=10m").run((context) -> {
 			LockLease first = locks(context).acquireDetached(wanted);
@@ -275,7 +276,7 @@ class RedissonDeploymentTests {
 			soon().until(() -> locks(context).locks().size() == 2);
 			first.close();
 			try (LockLease second = next.get()) {
-				assertThat(RedisServer.shared().command("HKEYS", this.key)).isEqualTo(holder);
+				assertThat(RedisServer.shared().command("HKEYS", this.key)).isNotEqualTo(holder);
 				assertThat(this.rlock.remainTimeToLive()).isGreaterThan(LongTtl.VALUE.toMillis());
 			}
 			soon().until(() -> !this.rlock.isLocked());
@@ -417,6 +418,13 @@ class RedissonDeploymentTests {
 			old.getLock("stock:" + this.key).unlockAsync(OLD).get();
 			stock.reserve(this.key);
 		});
+	}
+
+	@Test
+	void defaultNamespaceIsReported() {
+		this.instance.run((context) -> assertThat(reports(context)).doesNotContain("lock.namespace"));
+		this.instance.withPropertyValues("lock.namespace=")
+			.run((context) -> assertThat(reports(context)).contains("lock.namespace: it is not set"));
 	}
 
 	@Test

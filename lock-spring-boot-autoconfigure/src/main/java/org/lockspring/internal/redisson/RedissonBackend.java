@@ -22,6 +22,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.place.EntryPair;
 import org.redisson.api.RedissonClient;
 
 /**
@@ -31,7 +32,8 @@ import org.redisson.api.RedissonClient;
  */
 final class RedissonBackend implements LockBackend {
 
-	private static final Acquisition BUSY = new Acquisition.Busy(null, null);
+	/** The callers look again soon, because only the plain lock signals its release. */
+	private static final Acquisition BUSY = new Acquisition.Busy(Duration.ofMillis(100), null);
 
 	/** Redisson's remaining time of a lock that nobody holds. */
 	private static final long FREE = -2;
@@ -61,13 +63,14 @@ final class RedissonBackend implements LockBackend {
 			return this.store.acquire(attempt);
 		}
 		RedissonWait wait = this.waits.get(attempt.name());
-		if (wait != null && wait.isWaiting()) {
+		RedissonHold own = new RedissonHold(this.client, name, this.blocking);
+		if (wait != null && wait.isWaiting() && own.isLocked().exceptionally((ex) -> false).join()) {
 			// Giving the entry back would signal a release, and so lead here again
 			return CompletableFuture.completedFuture(BUSY);
 		}
-		RedissonHold won = (wait != null) ? wait.take() : null;
-		RedissonHold hold = (won != null) ? won : new RedissonHold(this.client, name, this.blocking);
-		return RedissonEntry.send(() -> this.store.acquire(attempt)).whenComplete((answer, ex) -> {
+		RedissonHold won = (wait != null) ? wait.take(own) : null;
+		RedissonHold hold = (won != null) ? won : own;
+		return EntryPair.send(() -> this.store.acquire(attempt)).whenComplete((answer, ex) -> {
 			if (won != null && !(answer instanceof Acquisition.Granted)) {
 				var unused = won.release();
 			}
@@ -91,17 +94,10 @@ final class RedissonBackend implements LockBackend {
 		});
 	}
 
-	/** The RLock stays with this process, and only gets the ttl of the next holder. */
+	/** Only entries without an RLock are transferable. */
 	@Override
 	public CompletionStage<Acquisition> handOver(LockEntry entry, LockAttempt attempt) {
-		if (!(entry instanceof RedissonEntry former)) {
-			return this.store.handOver(entry, attempt);
-		}
-		return this.store.handOver(former.stored(), attempt)
-			.thenCompose((answer) -> (answer instanceof Acquisition.Granted granted)
-					? grantOrGiveBack(former.hold().renew(attempt.ttl()).thenApply(Ownership.HELD::equals),
-							granted.entry(), former.hold())
-					: CompletableFuture.completedFuture(answer));
+		return this.store.handOver(entry, attempt);
 	}
 
 	private CompletableFuture<Acquisition> grantOrGiveBack(CompletableFuture<Boolean> locked, LockEntry stored,
@@ -109,7 +105,7 @@ final class RedissonBackend implements LockBackend {
 		return locked.exceptionally((ex) -> false).thenCompose((held) -> {
 			if (held) {
 				return CompletableFuture
-					.completedFuture(new Acquisition.Granted(new RedissonEntry(stored, hold, this.blocking)));
+					.completedFuture(new Acquisition.Granted(new EntryPair(stored, hold, this.blocking)));
 			}
 			return CompletableFuture.allOf()
 				.thenComposeAsync((now) -> stored.release(), this.blocking)
@@ -126,11 +122,11 @@ final class RedissonBackend implements LockBackend {
 	/** Entries without an RLock are still renewed together. */
 	@Override
 	public List<CompletionStage<Ownership>> renewAll(List<Renewal> renewals) {
-		List<Renewal> plain = renewals.stream().filter((each) -> !(each.entry() instanceof RedissonEntry)).toList();
+		List<Renewal> plain = renewals.stream().filter((each) -> !(each.entry() instanceof EntryPair)).toList();
 		Iterator<CompletionStage<Ownership>> results = plain.isEmpty() ? Collections.emptyIterator()
 				: this.store.renewAll(plain).iterator();
 		return renewals.stream()
-			.map((each) -> (each.entry() instanceof RedissonEntry both) ? both.renew(each.ttl()) : results.next())
+			.map((each) -> (each.entry() instanceof EntryPair both) ? both.renew(each.ttl()) : results.next())
 			.toList();
 	}
 

@@ -1,78 +1,170 @@
 package org.lockspring.internal.redisson;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.place.EntryPair;
+import org.redisson.RedissonObject;
 import org.redisson.api.RLock;
-import org.redisson.api.RLockAsync;
 import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisException;
+import org.redisson.client.codec.LongCodec;
+import org.redisson.client.protocol.RedisCommands;
+import org.redisson.command.CommandAsyncExecutor;
 
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.util.ClassUtils;
 
 /**
- * One holder of an {@link RLock}. It uses only Redisson's API, and always names a lease
- * time: the watchdog would keep a lock whose lease has ended. No method blocks.
+ * One holder of an {@link RLock}, who excludes every kind of lock with that name. All
+ * kinds keep a hash under the name. Read and write locks look only at its field
+ * {@code mode}, and the others only at whether it exists. A holder therefore acquires the
+ * plain lock, and then adds that field.
+ * <p>
+ * It always names a lease time: the watchdog would keep a lock whose lease has ended. No
+ * method blocks.
  */
-final class RedissonHold {
+final class RedissonHold implements LockEntry {
 
-	/** Redisson 3.24 has only the blocking method. */
-	private static final boolean ASKS_ASYNC = ClassUtils.hasMethod(RLockAsync.class, "isHeldByThreadAsync", long.class);
+	/**
+	 * KEYS: the lock. ARGV: the holder's field, the ttl in ms or 0. Returns 1 if only the
+	 * holder has the lock, 0 if nobody does, and -1 otherwise. If another kind of lock
+	 * has got in, the holder leaves it the hash, which Redisson's unlock would delete.
+	 */
+	private static final String CONFIRM = """
+			if redis.pcall('hexists', KEYS[1], ARGV[1]) ~= 1 then
+			  return -redis.call('exists', KEYS[1])
+			end
+			local own = redis.call('hget', KEYS[1], 'mode') == 'write' and 2 or 1
+			if redis.call('hlen', KEYS[1]) > own then
+			  redis.call('hdel', KEYS[1], ARGV[1])
+			  if redis.call('hlen', KEYS[1]) == redis.call('hexists', KEYS[1], 'mode') then
+			    redis.call('del', KEYS[1])
+			  end
+			  return -1
+			end
+			redis.call('hmset', KEYS[1], ARGV[1], 1, 'mode', 'write')
+			if ARGV[2] ~= '0' then
+			  redis.call('pexpire', KEYS[1], ARGV[2])
+			end
+			return 1
+			""";
 
 	private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-
-	private final RLock lock;
-
-	private final Executor blocking;
 
 	/** A lease is not bound to a thread, and no thread has a negative id. */
 	private final long id = ThreadLocalRandom.current().nextLong(Long.MIN_VALUE, 0);
 
-	private final AtomicReference<CompletableFuture<?>> latest = new AtomicReference<>(CompletableFuture.allOf());
+	private final RLock lock;
 
-	/** Create a holder that holds nothing yet. */
+	/** Their callers wait on channels of their own. */
+	private final List<RLock> otherKinds;
+
+	private final String storedName;
+
+	private final String field;
+
+	/**
+	 * Unlike an RScript, it does not map the name again, on a thread without the tenant.
+	 */
+	private final CommandAsyncExecutor commands;
+
+	private final Executor blocking;
+
+	/** Create a holder that holds nothing yet, for the tenant of the calling thread. */
 	RedissonHold(RedissonClient client, String name, Executor blocking) {
 		// No other holder may use this object, because it remembers a lease time
 		this.lock = client.getLock(name);
+		this.otherKinds = List.of(client.getReadWriteLock(name).writeLock(), client.getFairLock(name));
+		this.commands = (CommandAsyncExecutor) PrivateMember.REDISSON_COMMANDS.get(this.lock)
+			.orElseThrow(() -> new InvalidLockDefinitionException(RedissonNames.PROPERTY,
+					"the RedissonClient returns an unknown kind of lock, " + this.lock.getClass().getName(),
+					"Mark a client from Redisson.create as @Primary, or upgrade the lock library"));
+		this.storedName = ((RedissonObject) this.lock).getRawName();
+		this.field = client.getId() + ":" + this.id;
 		this.blocking = blocking;
 	}
 
-	/** Acquire or re-enter the lock, without waiting. */
+	/** Return whether the client's NameMapper has given both the same name. */
+	boolean isOfSameLock(RedissonHold other) {
+		return this.storedName.equals(other.storedName);
+	}
+
+	/** Return whether anybody holds the lock. */
+	CompletableFuture<Boolean> isLocked() {
+		return translated(this.lock.isLockedAsync());
+	}
+
+	/** Acquire the lock without waiting, or complete what {@link #lock} has begun. */
 	CompletableFuture<Boolean> tryLock(Duration ttl) {
-		return inTurn(() -> lock(Duration.ZERO, ttl));
+		return translated(EntryPair.send(() -> lock(Duration.ZERO, ttl))
+			.thenCompose((locked) -> locked ? confirm(ttl).thenApply(Ownership.HELD::equals)
+					: CompletableFuture.completedFuture(false)));
 	}
 
 	/**
-	 * Acquire or re-enter the lock.
-	 * @return Redisson's own future, whose cancellation ends the wait
+	 * Acquire or re-enter the plain lock, which does not exclude readers and writers yet.
 	 */
 	CompletableFuture<Boolean> lock(Duration waitTime, Duration ttl) {
 		return this.lock.tryLockAsync(waitTime.toMillis(), ttl.toMillis(), TimeUnit.MILLISECONDS, this.id)
 			.toCompletableFuture();
 	}
 
-	/**
-	 * Set the ttl by re-entering the lock, which is the only way that compares the owner.
-	 * A re-entry also acquires a lock that was lost just before. Leaving it again then
-	 * frees the lock, so that the last check reveals the loss.
-	 */
-	CompletableFuture<Ownership> renew(Duration ttl) {
-		return inTurn(() -> ownership(isHeld().thenCompose((held) -> ifSo(held, () -> lock(Duration.ZERO, ttl)))
-			.thenCompose((entered) -> ifSo(entered, this::unlock))
-			.thenCompose((left) -> ifSo(left, this::isHeld))));
+	@Override
+	public @Nullable FencingToken fencingToken() {
+		return null;
 	}
 
-	CompletableFuture<Ownership> release() {
-		return inTurn(() -> ownership(unlockAll()));
+	@Override
+	public CompletableFuture<Ownership> renew(Duration ttl) {
+		return translated(confirm(ttl));
+	}
+
+	@Override
+	public CompletableFuture<Ownership> release() {
+		return translated(confirm(Duration.ZERO)
+			.thenCompose((found) -> (found == Ownership.HELD) ? unlock() : CompletableFuture.completedFuture(found)));
+	}
+
+	private CompletableFuture<Ownership> confirm(Duration ttl) {
+		return EntryPair
+			.<Long>send(() -> this.commands.evalWriteAsync(this.storedName, LongCodec.INSTANCE, RedisCommands.EVAL_LONG,
+					CONFIRM, List.of(this.storedName), this.field, ttl.toMillis()))
+			.thenApply((found) -> {
+				if (found < 0) {
+					wakeOtherKinds();
+				}
+				return (found > 0) ? Ownership.HELD : (found < 0) ? Ownership.TAKEN : Ownership.EXPIRED;
+			});
+	}
+
+	private CompletableFuture<Ownership> unlock() {
+		return this.lock.unlockAsync(this.id).toCompletableFuture().thenApply((done) -> {
+			wakeOtherKinds();
+			return Ownership.HELD;
+		})
+			.exceptionallyCompose(
+					(ex) -> (NestedExceptionUtils.getMostSpecificCause(ex) instanceof IllegalMonitorStateException)
+							? CompletableFuture.completedFuture(Ownership.EXPIRED)
+							: CompletableFuture.failedFuture(ex));
+	}
+
+	/** Unlocking a lock that is free only notifies its waiters, and fails otherwise. */
+	private void wakeOtherKinds() {
+		for (RLock kind : this.otherKinds) {
+			var unused = EntryPair.send(() -> kind.unlockAsync(this.id));
+		}
 	}
 
 	/**
@@ -92,45 +184,9 @@ final class RedissonHold {
 		});
 	}
 
-	/** Redisson counts re-entries, and a renewal that has failed may have left one. */
-	private CompletableFuture<Boolean> unlockAll() {
-		return unlock().thenCompose((held) -> ifSo(held,
-				() -> isHeld().thenCompose((still) -> ifSo(still, this::unlockAll)).thenApply((again) -> true)));
-	}
-
-	private CompletableFuture<Boolean> unlock() {
-		return falseIfNotOurs(this.lock.unlockAsync(this.id).thenApply((done) -> true));
-	}
-
-	private CompletableFuture<Boolean> isHeld() {
-		return falseIfNotOurs(ASKS_ASYNC ? this.lock.isHeldByThreadAsync(this.id)
-				: CompletableFuture.supplyAsync(() -> this.lock.isHeldByThread(this.id), this.blocking));
-	}
-
-	private CompletableFuture<Ownership> ownership(CompletableFuture<Boolean> held) {
-		return held.thenCompose((ours) -> ours ? CompletableFuture.completedFuture(Ownership.HELD)
-				: this.lock.isLockedAsync().thenApply((locked) -> locked ? Ownership.TAKEN : Ownership.EXPIRED));
-	}
-
-	/** Requests that overlapped would confuse the count of re-entries. */
-	private <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> request) {
-		CompletableFuture<Boolean> done = new CompletableFuture<>();
-		return this.latest.getAndSet(done)
-			.thenCompose((previous) -> request.get())
-			.exceptionallyCompose((ex) -> CompletableFuture.failedFuture(unavailable(ex)))
-			.whenComplete((result, ex) -> done.complete(true));
-	}
-
-	private static CompletableFuture<Boolean> ifSo(boolean condition, Supplier<CompletableFuture<Boolean>> next) {
-		return condition ? next.get() : CompletableFuture.completedFuture(false);
-	}
-
-	private static CompletableFuture<Boolean> falseIfNotOurs(CompletionStage<Boolean> request) {
-		return request.toCompletableFuture().exceptionallyCompose((ex) -> {
-			Throwable cause = NestedExceptionUtils.getMostSpecificCause(ex);
-			return (cause instanceof IllegalMonitorStateException || isOtherData(cause))
-					? CompletableFuture.completedFuture(false) : CompletableFuture.failedFuture(ex);
-		});
+	private static <T> CompletableFuture<T> translated(CompletionStage<T> request) {
+		return request.toCompletableFuture()
+			.exceptionallyCompose((ex) -> CompletableFuture.failedFuture(unavailable(ex)));
 	}
 
 	private static boolean isOtherData(Throwable cause) {

@@ -2,7 +2,9 @@ package org.lockspring.internal.redisson;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -17,6 +19,7 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.internal.NamedLockListener;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.redisson.RedissonObject;
 import org.redisson.api.RedissonClient;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -36,6 +39,9 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 	private final RedissonNames names;
 
 	private final Reporter reporter;
+
+	/** What the client's NameMapper has put around the first name. */
+	private final AtomicReference<@Nullable String> mapping = new AtomicReference<>();
 
 	public RedissonLocks(RedissonClient client, String namespace, String prefix, List<String> patterns,
 			Reporter reporter, Executor blocking) {
@@ -64,7 +70,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 		if (request.shared()) {
 			throw new InvalidLockDefinitionException("Lock " + request.description(),
 					"it is shared, and lock.redisson.names lists its key, whose RLock admits only one holder",
-					"Remove 'shared' until you have removed the name from the list");
+					"Keep Redisson's read lock in this code for as long as the name is listed");
 		}
 		if (request.permits() > 1) {
 			this.reporter.suspect(Risk.REDISSON_PERMITS, subject(request),
@@ -72,6 +78,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 							+ "are not counted",
 					"If old instances use a semaphore for this work, keep it until none is left");
 		}
+		checkMapping(rlock);
 		if (isHeldByCurrentThread(rlock)) {
 			throw new InvalidLockDefinitionException("Lock " + request.description(),
 					"this thread holds the RLock of the same name, so it would wait for itself "
@@ -89,6 +96,26 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 		}
 	}
 
+	/**
+	 * Once the keys have the tenant, a mapper has nothing to add that depends on the
+	 * caller.
+	 */
+	private void checkMapping(String rlock) {
+		String stored = (this.client.getLock(rlock) instanceof RedissonObject lock) ? lock.getRawName() : rlock;
+		int start = stored.lastIndexOf(rlock);
+		if (start < 0) {
+			return;
+		}
+		String added = stored.substring(0, start) + "*" + stored.substring(start + rlock.length());
+		String first = this.mapping.compareAndExchange(null, added);
+		if (first != null && !first.equals(added)) {
+			this.reporter.suspect(Risk.REDISSON_TENANT, RedissonNames.PROPERTY,
+					"the NameMapper of the RedissonClient depends on the caller. If a key lacks the tenant, all tenants "
+							+ "share its lock. If the key has it, or the caller is reactive, the RLock may not be that of old instances",
+					"Begin the keys with the tenant as the mapper writes it, and let the mapper keep a name that begins with the tenant");
+		}
+	}
+
 	private boolean isHeldByCurrentThread(String rlock) {
 		try {
 			return this.client.getLock(rlock).isHeldByCurrentThread();
@@ -103,6 +130,8 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 	@Override
 	public Consumer<LeaseEvent> observe(LockRequest request, String backend) {
 		Thread caller = Thread.currentThread();
+		// A subscriber's tenant may not reach the thread that acquires its lock
+		Optional.ofNullable(this.names.rlock(request.key())).ifPresent(this::checkMapping);
 		return this.names.observe(request).andThen((event) -> {
 			if (event == LeaseEvent.RENEWING && caller.getState() != Thread.State.RUNNABLE
 					&& this.names.rlock(request.key()) != null) {

@@ -34,7 +34,7 @@ final class RedissonWait implements AutoCloseable {
 	void begin(RedissonHold hold, Duration ttl) {
 		CompletableFuture<Boolean> sent;
 		synchronized (this) {
-			if (this.closed) {
+			if (this.closed || this.request != null || this.won != null) {
 				return;
 			}
 			sent = hold.lock(ROUND, ttl);
@@ -61,22 +61,32 @@ final class RedissonWait implements AutoCloseable {
 		return this.request != null;
 	}
 
-	/** Return the holder that has got the RLock, which the caller then has to release. */
-	synchronized @Nullable RedissonHold take() {
+	/**
+	 * Return the holder that has got the same RLock as a caller needs, who then has to
+	 * release it. That of another tenant is released here.
+	 */
+	@Nullable RedissonHold take(RedissonHold needed) {
+		RedissonHold taken = take();
+		if (taken == null || taken.isOfSameLock(needed)) {
+			return taken;
+		}
+		var unused = taken.release();
+		return null;
+	}
+
+	private synchronized @Nullable RedissonHold take() {
 		RedissonHold taken = this.won;
 		this.won = null;
 		return taken;
 	}
 
+	/**
+	 * A request is not cancelled, because Redisson's own unlock could hit another holder.
+	 */
 	@Override
 	public void close() {
-		CompletableFuture<Boolean> pending;
 		synchronized (this) {
 			this.closed = true;
-			pending = this.request;
-		}
-		if (pending != null) {
-			pending.cancel(false);
 		}
 		RedissonHold left = take();
 		if (left != null) {

@@ -1,4 +1,4 @@
-package org.lockspring.internal.redisson;
+package org.lockspring.internal.place;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -11,31 +11,27 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
 
 /**
- * An entry of the store together with its RLock. It is held as long as both are.
+ * Two entries of one lock. It is held as long as both are, and has the token of the
+ * first. It is never handed over, because the next caller may need other entries.
  *
- * @param blocking calls the store after a response of Redisson
+ * @param blocking releases what is left after a loss
  */
-record RedissonEntry(LockEntry stored, RedissonHold hold, Executor blocking) implements LockEntry {
+public record EntryPair(LockEntry first, LockEntry second, Executor blocking) implements LockEntry {
 
 	@Override
 	public @Nullable FencingToken fencingToken() {
-		return this.stored.fencingToken();
-	}
-
-	@Override
-	public boolean isTransferable() {
-		return this.stored.isTransferable();
+		return this.first.fencingToken();
 	}
 
 	@Override
 	public long sessionNanos() {
-		return this.stored.sessionNanos();
+		return Math.min(this.first.sessionNanos(), this.second.sessionNanos());
 	}
 
 	@Override
 	public CompletionStage<Ownership> renew(Duration ttl) {
-		CompletableFuture<Ownership> rlock = this.hold.renew(ttl);
-		return both(send(() -> this.stored.renew(ttl)), rlock).whenComplete((found, ex) -> {
+		CompletableFuture<Ownership> other = send(() -> this.second.renew(ttl));
+		return both(send(() -> this.first.renew(ttl)), other).whenComplete((found, ex) -> {
 			// Nobody releases an entry that is reported as lost, but one half may be left
 			if (found != null && found != Ownership.HELD) {
 				this.blocking.execute(this::release);
@@ -43,13 +39,12 @@ record RedissonEntry(LockEntry stored, RedissonHold hold, Executor blocking) imp
 		});
 	}
 
-	/** The store comes first, because the next holder of the RLock needs it at once. */
+	/** In the order in which the next holder needs them. */
 	@Override
 	public CompletionStage<Ownership> release() {
-		CompletableFuture<Ownership> store = send(this.stored::release);
-		CompletableFuture<Ownership> rlock = this.hold.release();
 		// A failure counts even after a loss, so that the release is repeated
-		return store.thenCombine(rlock, (first, second) -> (first != Ownership.HELD) ? first : second);
+		return send(this.first::release).thenCombine(send(this.second::release),
+				(one, other) -> (one != Ownership.HELD) ? one : other);
 	}
 
 	/** A loss of one half counts at once, whatever becomes of the other request. */
@@ -74,7 +69,7 @@ record RedissonEntry(LockEntry stored, RedissonHold hold, Executor blocking) imp
 	}
 
 	/** Send a request to a store, which may also throw its failure. */
-	static <T> CompletableFuture<T> send(Supplier<CompletionStage<T>> request) {
+	public static <T> CompletableFuture<T> send(Supplier<CompletionStage<T>> request) {
 		return CompletableFuture.allOf().thenCompose((now) -> request.get());
 	}
 
