@@ -257,6 +257,14 @@ public interface LockBackend {
 	}
 
 	/**
+	 * Called on the thread of a subscriber, whose requests another thread will send. A
+	 * store that depends on the thread can report a tenant that does not arrive there.
+	 * Must neither block nor throw.
+	 */
+	default void noteCaller() {
+	}
+
+	/**
 	 * The time during which a listener is notified.
 	 */
 	@FunctionalInterface

@@ -9,6 +9,7 @@ import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.BorrowedThread;
 import org.lockspring.internal.TransactionConflict;
 import reactor.core.publisher.Mono;
 
@@ -23,14 +24,20 @@ final class ReactiveCaller extends AsyncCaller {
 
 	private final Map<String, Consumer<LeaseEvent>> observers;
 
+	private final PropagatedLocals locals = new PropagatedLocals();
+
+	private final BorrowedThread thread;
+
 	/**
-	 * Create a caller.
+	 * Create a caller, with the thread locals of the subscriber.
+	 * @param name names it in reports
 	 * @param observers the observer of each key, created with the thread locals of the
 	 * subscriber
 	 */
-	ReactiveCaller(Executor threads, ReactiveLeases outer, ReactiveParticipant.@Nullable Transaction transaction,
-			Map<String, Consumer<LeaseEvent>> observers) {
+	ReactiveCaller(String name, Executor threads, ReactiveLeases outer,
+			ReactiveParticipant.@Nullable Transaction transaction, Map<String, Consumer<LeaseEvent>> observers) {
 		super(threads);
+		this.thread = new BorrowedThread(name, PropagatedLocals::clear);
 		this.outer = outer;
 		this.transaction = (transaction != null) ? new Keeping(transaction, ReactiveKeptLeases.of(transaction), threads)
 				: null;
@@ -44,10 +51,16 @@ final class ReactiveCaller extends AsyncCaller {
 
 	@Override
 	void inContext(Runnable tasks) {
-		this.outer.with(() -> {
-			tasks.run();
-			return true;
-		});
+		Runnable restore = this.locals.set();
+		try {
+			this.outer.with(() -> {
+				this.thread.run(tasks);
+				return true;
+			});
+		}
+		finally {
+			restore.run();
+		}
 	}
 
 	@Override

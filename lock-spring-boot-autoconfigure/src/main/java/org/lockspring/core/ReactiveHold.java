@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
+import org.lockspring.backend.LockBackend;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -74,10 +75,16 @@ record ReactiveHold(Sections sections, SectionRequest request, ReactiveLeases ou
 
 	private ReactiveCaller caller() {
 		Map<String, Consumer<LeaseEvent>> observers = new HashMap<>();
-		// A sender's lock needs no store
-		completeRequests().filter((wanted) -> this.sections.engine().lines().backends().get(wanted.mode()) != null)
-			.forEach((wanted) -> observers.put(wanted.key(), this.sections.observe(wanted)));
-		return new ReactiveCaller(scheduler(), this.outer, this.transaction, observers);
+		completeRequests().forEach((wanted) -> {
+			LockBackend backend = this.sections.engine().lines().backends().get(wanted.mode());
+			// A sender's lock needs no store
+			if (backend != null) {
+				backend.noteCaller();
+				observers.put(wanted.key(), this.sections.observe(wanted));
+			}
+		});
+		return new ReactiveCaller(TokenUse.origin(this.request.requests().get(0)), scheduler(), this.outer,
+				this.transaction, observers);
 	}
 
 	/**

@@ -83,12 +83,16 @@ final class EntryPaths {
 		this.locations.put(attempt, session.location());
 	}
 
+	@Nullable Location location(LockAttempt attempt) {
+		return this.locations.get(attempt);
+	}
+
 	/**
 	 * Return the path on which other threads reach an entry; {@code null} if none is
 	 * known.
 	 */
 	@Nullable EntryPath of(LockAttempt attempt) {
-		Location location = this.locations.get(attempt);
+		Location location = location(attempt);
 		Finding finding = (location != null) ? this.findings.get(location) : null;
 		return (finding != null) ? finding.path() : null;
 	}

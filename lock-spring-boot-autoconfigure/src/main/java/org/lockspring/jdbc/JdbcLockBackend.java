@@ -1,5 +1,6 @@
 package org.lockspring.jdbc;
 
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,6 +18,7 @@ import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
@@ -27,6 +29,8 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.TokenLimit;
+import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.place.Places;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
@@ -71,6 +75,11 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	private final Reporter reporter = new Reporter();
 
+	private final DataSource dataSource;
+
+	/** {@code null} if all threads are known to get the same database. */
+	private final @Nullable Places places;
+
 	/**
 	 * Create a backend that takes connections from a data source. Does not connect.
 	 * @param dataSource the database. A routing data source chooses it in the thread that
@@ -114,6 +123,8 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 		requirePositive("lock.jdbc.timeout", timeout, "5s");
 		this.tables = new RoutedDatabases<>(dataSource, connections,
 				(target, own) -> new LockTable(target, own, timeout, tables, this.reporter));
+		this.dataSource = dataSource;
+		this.places = Routing.isPossible(dataSource) ? new Places("jdbc", this.reporter, this.tables::hasRoute) : null;
 		try {
 			table("Locks cannot be used");
 		}
@@ -168,13 +179,29 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	}
 
 	@Override
+	public void noteCaller() {
+		try {
+			if (this.places != null && this.tables.isRouting()) {
+				DataSource target = Routing.target(this.dataSource);
+				this.places.note(Routing.isPossible(target) ? null : target);
+			}
+		}
+		catch (SQLException ex) {
+			logger.trace("The subscriber's thread has no database", ex);
+		}
+	}
+
+	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
-		return acquire(attempt, attempt.owner());
+		return CompletableFuture
+			.completedFuture((this.places != null) ? this.places.acquire(attempt, (each) -> acquire(each, each.owner()))
+					: acquire(attempt, attempt.owner()).acquisition());
 	}
 
 	@Override
 	public CompletionStage<Acquisition> handOver(LockEntry entry, LockAttempt attempt) {
-		return acquire(attempt, ((LockTable.Entry) entry).attempt().owner());
+		return CompletableFuture
+			.completedFuture(acquire(attempt, ((LockTable.Entry) entry).attempt().owner()).acquisition());
 	}
 
 	@Override
@@ -182,11 +209,12 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 		return !this.tables.isRouting();
 	}
 
-	private CompletionStage<Acquisition> acquire(LockAttempt attempt, String predecessor) {
+	private Places.Answer acquire(LockAttempt attempt, String predecessor) {
 		this.housekeeping.begin();
 		LockTable table = table("Lock " + attempt.description() + " could not be acquired");
 		try {
-			return CompletableFuture.completedFuture(table.acquire(attempt, predecessor, !this.tables.isRouting()));
+			return new Places.Answer(table.acquire(attempt, predecessor, !this.tables.isRouting()),
+					table.place(attempt));
 		}
 		catch (LockUnavailableException ex) {
 			this.unanswered.put(attempt, table);
@@ -196,8 +224,9 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
-		LockTable table = this.unanswered.get(attempt);
-		return (table != null) ? table.abandon(attempt) : CompletableFuture.completedFuture(true);
+		LockAttempt sent = (this.places != null) ? this.places.unanswered(attempt) : attempt;
+		LockTable table = this.unanswered.get(sent);
+		return (table != null) ? table.abandon(sent) : CompletableFuture.completedFuture(true);
 	}
 
 	/**

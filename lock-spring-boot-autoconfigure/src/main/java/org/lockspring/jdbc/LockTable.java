@@ -71,6 +71,8 @@ final class LockTable {
 
 	private static final Answer NO_ROW = new Answer(false, 0, 0, "");
 
+	private final DataSource target;
+
 	private final AutoCommitDataSource database;
 
 	private final EntryPath direct;
@@ -94,6 +96,7 @@ final class LockTable {
 	 * database
 	 */
 	LockTable(DataSource target, DataSource connections, Duration timeout, LockTables tables, Reporter reporter) {
+		this.target = target;
 		this.database = new AutoCommitDataSource(connections, timeout, tables);
 		this.direct = new EntryPath(this.database, "");
 		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout, reporter) : null;
@@ -127,6 +130,11 @@ final class LockTable {
 			verify(this.paths, attempt);
 		}
 		return result;
+	}
+
+	/** Return what identifies the table that an attempt has reached, if that is known. */
+	@Nullable Object place(LockAttempt attempt) {
+		return (this.paths != null) ? this.paths.location(attempt) : this.target;
 	}
 
 	/** The statement of another dialect may always issue one token. */

@@ -24,6 +24,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.TokenLimit;
+import org.lockspring.internal.place.Places;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -55,6 +56,11 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 
 	private final Reporter reporter = new Reporter();
 
+	/**
+	 * {@code null} for the plain factory. Any other, even a subclass, may have tenants.
+	 */
+	private final @Nullable Places places;
+
 	/** The prepared databases, by name. A factory may have one for each tenant. */
 	private final Map<String, Deployment> prepared = new ConcurrentHashMap<>();
 
@@ -82,6 +88,8 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		this.factory = factory;
 		this.retention = retention;
 		this.timeout = timeout;
+		this.places = (factory.getClass() != SimpleMongoClientDatabaseFactory.class)
+				? new Places("mongodb", this.reporter, this::supportsProbe) : null;
 	}
 
 	@Override
@@ -145,8 +153,27 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 	}
 
 	@Override
+	public void noteCaller() {
+		if (this.places != null) {
+			this.places.note(place());
+		}
+	}
+
+	/** Tenants on different clusters must have databases with different names. */
+	private @Nullable String place() {
+		try {
+			return database().getName();
+		}
+		catch (LockUnavailableException ex) {
+			return null;
+		}
+	}
+
+	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
-		return CompletableFuture.completedFuture(acquire(attempt, attempt.owner()));
+		return CompletableFuture.completedFuture((this.places != null)
+				? this.places.acquire(attempt, (each) -> new Places.Answer(acquire(each, each.owner()), place()))
+				: acquire(attempt, attempt.owner()));
 	}
 
 	@Override
@@ -184,15 +211,14 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		}
 		FencingToken token = (attempt.mode() == LockMode.CORRECTNESS)
 				? new FencingToken(Objects.requireNonNull(holder.token()), attempt.owner()) : null;
-		// Any other factory, even a subclass, may give the next caller another database
-		boolean transferable = this.factory.getClass() == SimpleMongoClientDatabaseFactory.class;
-		return new Acquisition.Granted(new MongoEntry(collection, attempt, token, transferable));
+		return new Acquisition.Granted(new MongoEntry(collection, attempt, token, this.places == null));
 	}
 
 	@Override
 	public CompletionStage<Boolean> withdraw(LockAttempt attempt) {
-		LockCollection collection = this.unanswered.get(attempt);
-		return (collection != null) ? release(collection, attempt) : CompletableFuture.completedFuture(true);
+		LockAttempt sent = (this.places != null) ? this.places.unanswered(attempt) : attempt;
+		LockCollection collection = this.unanswered.get(sent);
+		return (collection != null) ? release(collection, sent) : CompletableFuture.completedFuture(true);
 	}
 
 	@Override

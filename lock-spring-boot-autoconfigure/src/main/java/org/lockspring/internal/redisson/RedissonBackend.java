@@ -222,6 +222,11 @@ final class RedissonBackend implements LockBackend {
 	}
 
 	@Override
+	public void noteCaller() {
+		this.store.noteCaller();
+	}
+
+	@Override
 	public void validate(LockRequest request) {
 		this.store.validate(request);
 	}
