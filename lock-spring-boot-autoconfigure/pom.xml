@@ -531,6 +531,14 @@
 			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
 				<artifactId>maven-jar-plugin</artifactId>
+				<configuration>
+					<!-- The name that the JVM has derived from the file of each release -->
+					<archive>
+						<manifestEntries>
+							<Automatic-Module-Name>lock.spring.boot.autoconfigure</Automatic-Module-Name>
+						</manifestEntries>
+					</archive>
+				</configuration>
 				<executions>
 					<execution>
 						<id>test-jar</id>
@@ -547,6 +555,11 @@
 						</goals>
 						<configuration>
 							<classifier>sql-contract</classifier>
+							<archive>
+								<manifestEntries>
+									<Automatic-Module-Name>lock.spring.boot.sql.contract</Automatic-Module-Name>
+								</manifestEntries>
+							</archive>
 							<includes>
 								<include>org/lockspring/sql/contract/**</include>
 							</includes>
@@ -560,6 +573,11 @@
 						</goals>
 						<configuration>
 							<classifier>backend-contract</classifier>
+							<archive>
+								<manifestEntries>
+									<Automatic-Module-Name>lock.spring.boot.backend.contract</Automatic-Module-Name>
+								</manifestEntries>
+							</archive>
 							<includes>
 								<include>org/lockspring/LockBackendContract.class</include>
 								<include>org/lockspring/LockBackendSteps.class</include>

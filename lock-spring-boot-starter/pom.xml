@@ -52,8 +52,20 @@
 				<targetPath>META-INF</targetPath>
 			</resource>
 		</resources>
-		<!-- Gradle's module metadata can say what a pom cannot: that any version of the application wins -->
 		<plugins>
+			<plugin>
+				<groupId>org.apache.maven.plugins</groupId>
+				<artifactId>maven-jar-plugin</artifactId>
+				<configuration>
+					<!-- The name that the JVM has derived from the file of each release -->
+					<archive>
+						<manifestEntries>
+							<Automatic-Module-Name>lock.spring.boot.starter</Automatic-Module-Name>
+						</manifestEntries>
+					</archive>
+				</configuration>
+			</plugin>
+			<!-- Gradle's module metadata can say what a pom cannot: that any version of the application wins -->
 			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
 				<artifactId>maven-resources-plugin</artifactId>
