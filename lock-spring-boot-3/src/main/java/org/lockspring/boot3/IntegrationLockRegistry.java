@@ -56,7 +56,6 @@ public class IntegrationLockRegistry implements RenewableLockRegistry, LockAdapt
 		return this.operations.equals(operations) && this.mode == mode;
 	}
 
-
 	/**
 	 * Return the lock of a key.
 	 * @param lockKey the key, as for {@link LockRegistry#obtain(Object)}

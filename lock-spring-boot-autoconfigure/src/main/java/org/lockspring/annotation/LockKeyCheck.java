@@ -72,7 +72,7 @@ final class LockKeyCheck {
 	/** The classes of the singletons in the key, which have no other members. */
 	private final Set<Class<?>> singletons = new HashSet<>();
 
-	private final Map<SpelNode, @Nullable Class<?>> inferred = new IdentityHashMap<>();
+	private final IdentityHashMap<SpelNode, @Nullable Class<?>> inferred = new IdentityHashMap<>();
 
 	private boolean usesBeans;
 

@@ -17,10 +17,7 @@ final class PropagatedLocals {
 	private static final boolean AVAILABLE = ClassUtils.isPresent("io.micrometer.context.ContextSnapshotFactory",
 			PropagatedLocals.class.getClassLoader());
 
-	private static final Runnable NOTHING = () -> {
-	};
-
-	private final Supplier<Runnable> setting = AVAILABLE ? Snapshots.capture() : () -> NOTHING;
+	private final Supplier<Runnable> setting = AVAILABLE ? Snapshots.capture() : () -> PropagatedLocals::keep;
 
 	/** Set what the thread that created this object had, and return what undoes that. */
 	Runnable set() {
@@ -30,13 +27,17 @@ final class PropagatedLocals {
 		catch (RuntimeException ex) {
 			// The caller would wait for ever. A store reports a tenant that is missing
 			LogFactory.getLog(PropagatedLocals.class).debug("A ThreadLocalAccessor has failed", ex);
-			return NOTHING;
+			return PropagatedLocals::keep;
 		}
 	}
 
 	/** Remove all such thread locals, and return what restores them. */
 	static Runnable clear() {
-		return AVAILABLE ? Snapshots.clear() : NOTHING;
+		return AVAILABLE ? Snapshots.clear() : PropagatedLocals::keep;
+	}
+
+	/** Nothing has changed. */
+	private static void keep() {
 	}
 
 	private static final class Snapshots {

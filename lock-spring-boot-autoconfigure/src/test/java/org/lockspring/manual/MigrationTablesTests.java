@@ -211,7 +211,7 @@ class MigrationTablesTests {
 			LockTemplate locks = context.getBean(LockTemplate.class);
 			new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
 				.executeWithoutResult((status) -> {
-					lock(context).lock();
+					assertThat(lock(context).tryLock()).isTrue();
 					lock(context).unlock();
 					assertThat(locks.isLocked("job")).isTrue();
 				});

@@ -162,8 +162,12 @@ class RedissonKindsTests {
 			Runnable inOld = () -> {
 				RLock lock = kind.of(this.key);
 				lock.lock();
-				increment.run();
-				lock.unlock();
+				try {
+					increment.run();
+				}
+				finally {
+					lock.unlock();
+				}
 			};
 			Runnable inNew = () -> locks(context).execute(this.request.withWaitTime(PATIENCE), (lease) -> {
 				increment.run();
