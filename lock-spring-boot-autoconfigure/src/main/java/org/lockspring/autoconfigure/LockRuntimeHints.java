@@ -32,9 +32,10 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 			.registerPattern("org/lockspring/jdbc/changelog.xml");
 		ReflectionHints reflection = hints.reflection();
 		for (String optional : List.of("com.zaxxer.hikari.HikariDataSource", "com.zaxxer.hikari.util.Credentials",
-				"kotlin.reflect.full.KClasses", "kotlinx.coroutines.reactor.MonoKt",
-				LockProblemDetailsAutoConfiguration.REACTIVE_ADVICE, HttpClientCheck.REQUEST_FACTORIES,
-				HttpClientCheck.WEB_CLIENTS)) {
+				"io.micrometer.context.ContextSnapshotFactory",
+				"net.javacrumbs.shedlock.spring.ExtendedLockConfigurationExtractor", "kotlin.reflect.full.KClasses",
+				"kotlinx.coroutines.reactor.MonoKt", LockProblemDetailsAutoConfiguration.REACTIVE_ADVICE,
+				HttpClientCheck.REQUEST_FACTORIES, HttpClientCheck.WEB_CLIENTS)) {
 			reflection.registerTypeIfPresent(classLoader, optional);
 		}
 		for (String wrapped : List.of("org.springframework.jdbc.datasource.ConnectionProxy", "java.sql.Statement",

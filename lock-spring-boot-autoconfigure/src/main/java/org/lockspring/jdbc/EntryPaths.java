@@ -24,11 +24,9 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.dao.DataAccessException;
@@ -57,8 +55,6 @@ final class EntryPaths {
 
 	private final Duration timeout;
 
-	private final Reporter reporter;
-
 	private final Map<LockAttempt, Location> locations = Collections.synchronizedMap(new WeakHashMap<>());
 
 	private final Map<Location, Finding> findings = new ConcurrentHashMap<>();
@@ -71,11 +67,11 @@ final class EntryPaths {
 				return thread;
 			});
 
-	EntryPaths(DataSource dataSource, EntryPath direct, Duration timeout, Reporter reporter) {
+	EntryPaths(DataSource dataSource, EntryPath direct, Duration timeout) {
 		this.dataSource = dataSource;
 		this.direct = direct;
 		this.timeout = timeout;
-		this.reporter = reporter;
+
 	}
 
 	/** Note where an attempt is about to write. */
@@ -102,22 +98,23 @@ final class EntryPaths {
 	}
 
 	/**
-	 * Check that other threads reach the entry that the calling thread has written.
+	 * Return whether other threads reach the entry that the calling thread has written.
 	 * @param exists looks for the entry
-	 * @throws InvalidLockDefinitionException if they do not, and mistakes fail
 	 */
-	void verify(LockAttempt attempt, Predicate<EntryPath> exists) {
-		Location location = Objects.requireNonNull(this.locations.get(attempt));
-		if (isDue(location) ? isUnreachable(attempt, location, exists) : of(attempt) == null) {
-			this.reporter.report(new Report(Risk.UNREACHABLE_ENTRY, true,
-					"The DataSource " + this.dataSource.getClass().getName(),
-					"other threads cannot reach the entries that the backend 'jdbc' writes through it, so a lock is lost "
-							+ "at its first renewal, and another instance gets in",
-					("This has happened in %s. Give the locks a DataSource bean that does not depend on the thread, marked "
-							+ "with @LockDataSource, and put the tenant into the keys. Stop all instances for that change")
-						.formatted(location))
-				.named("renewals"));
-		}
+	boolean isReachable(LockAttempt attempt, Predicate<EntryPath> exists) {
+		Location location = Objects.requireNonNull(location(attempt));
+		return isDue(location) ? !isUnreachable(attempt, location, exists) : of(attempt) != null;
+	}
+
+	/** Describe an entry that is not {@linkplain #isReachable reachable}. */
+	Report unreachable(LockAttempt attempt) {
+		return new Report(Risk.UNREACHABLE_ENTRY, true, "The DataSource " + this.dataSource.getClass().getName(),
+				"other threads cannot reach the entries that the backend 'jdbc' writes through it, so a lock is lost "
+						+ "at its first renewal, and another instance gets in",
+				("This has happened in %s. Give the locks a DataSource bean that does not depend on the thread, marked "
+						+ "with @LockDataSource, and put the tenant into the keys. Stop all instances for that change")
+					.formatted(location(attempt)))
+			.named("renewals");
 	}
 
 	private boolean isDue(Location location) {

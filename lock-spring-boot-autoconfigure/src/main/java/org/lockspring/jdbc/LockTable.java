@@ -22,7 +22,9 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.BorrowedThread;
 import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
@@ -73,6 +75,8 @@ final class LockTable {
 
 	private final DataSource target;
 
+	private final Reporter reporter;
+
 	private final AutoCommitDataSource database;
 
 	private final EntryPath direct;
@@ -97,9 +101,10 @@ final class LockTable {
 	 */
 	LockTable(DataSource target, DataSource connections, Duration timeout, LockTables tables, Reporter reporter) {
 		this.target = target;
+		this.reporter = reporter;
 		this.database = new AutoCommitDataSource(connections, timeout, tables);
 		this.direct = new EntryPath(this.database, "");
-		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout, reporter) : null;
+		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout) : null;
 		this.blocked = new BlockedRequests(timeout);
 	}
 
@@ -126,10 +131,8 @@ final class LockTable {
 			}
 			throw failure;
 		}
-		if (result instanceof Acquisition.Granted && this.paths != null) {
-			verify(this.paths, attempt);
-		}
-		return result;
+		return (result instanceof Acquisition.Granted && this.paths != null) ? verify(this.paths, attempt, result)
+				: result;
 	}
 
 	/** Return what identifies the table that an attempt has reached, if that is known. */
@@ -180,16 +183,28 @@ final class LockTable {
 				(sql) -> limitWait(session, sql));
 	}
 
-	private void verify(EntryPaths paths, LockAttempt attempt) {
+	private Acquisition verify(EntryPaths paths, LockAttempt attempt, Acquisition granted) {
+		if (paths.isReachable(attempt,
+				(path) -> tryOnce(path, (session) -> find(path, session, row(session, attempt))).granted)) {
+			return granted;
+		}
+		Report report = paths.unreachable(attempt);
+		// Such a caller can still have its lock in the default database
+		boolean borrowed = BorrowedThread.current() != null;
 		try {
-			paths.verify(attempt,
-					(path) -> tryOnce(path, (session) -> find(path, session, row(session, attempt))).granted);
+			this.reporter.report(report, !borrowed && this.reporter.isFailing());
 		}
 		catch (InvalidLockDefinitionException ex) {
 			// No other thread could release it
 			abandon(attempt);
 			throw ex;
 		}
+		if (!borrowed) {
+			return granted;
+		}
+		abandon(attempt);
+		return new Acquisition.Refused(
+				new LockUnavailableException(report.statement() + ". " + report.remedy(), null, false));
 	}
 
 	private void prepare(JdbcSession session, LockAttempt attempt) {

@@ -20,6 +20,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -27,6 +28,8 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.UsesServer;
 import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +38,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
@@ -42,6 +46,7 @@ import reactor.core.publisher.Hooks;
 import reactor.core.scheduler.Schedulers;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.util.Assert;
@@ -315,6 +320,79 @@ class ReactiveTenantTests {
 				public void afterPropertiesSet() {
 				}
 			};
+		}
+
+	}
+
+	@Nested
+	@UsesServer("h2")
+	class Faults {
+
+		private final SqlContract tenants = new SpringRouter();
+
+		@BeforeEach
+		void prepare() {
+			this.tenants.createDatabases();
+			Contract.propagate(true);
+		}
+
+		@AfterEach
+		void end() {
+			this.tenants.endPropagation();
+		}
+
+		@Test
+		void lostResponseOfTheDefaultDatabaseLeavesNoEntry() {
+			AtomicBoolean lost = new AtomicBoolean();
+			this.tenants.databases.compute(DEFAULT,
+					(name, database) -> (DataSource) losingOneResponse(database, DataSource.class, lost));
+			this.tenants.run((one, other) -> {
+				assertThatExceptionOfType(LockUnavailableException.class)
+					.isThrownBy(() -> Contract.reactive(other, "a", REQUEST, () -> true));
+				assertThat(lost).isTrue();
+				await().until(() -> Contract.isFree(one, "a") && Contract.isFree(one, DEFAULT));
+			});
+		}
+
+		/**
+		 * Release 4 has run such a program, so its lock must not be lost or refused now.
+		 */
+		@Test
+		void tenantThatRenewalsCannotReachKeepsItsLockInTheDefaultDatabase() {
+			DataSource opaque = new AbstractDataSource() {
+				@Override
+				public Connection getConnection() throws SQLException {
+					return Faults.this.tenants.databases.get(Faults.this.tenants.current()).getConnection();
+				}
+
+				@Override
+				public Connection getConnection(String user, String password) throws SQLException {
+					return getConnection();
+				}
+			};
+			new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class))
+				.withBean(DataSource.class, () -> opaque)
+				.withPropertyValues(LongTtl.PROPERTY, "lock.on-mistake=fail", "lock.jdbc.timeout=1m")
+				.run((context) -> {
+					for (int i = 0; i < 2; i++) {
+						assertThat(Contract.reactive(context, "a", REQUEST.withMode(LockMode.CORRECTNESS), () -> true))
+							.isTrue();
+					}
+					assertThat(Contract.reports(context)).contains("default database");
+				});
+		}
+
+		private Object losingOneResponse(Object target, Class<?> type, AtomicBoolean lost) {
+			return Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { type },
+					(proxy, method, arguments) -> {
+						Object result = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
+						if (method.getName().startsWith("execute") && target.toString().contains("MERGE")
+								&& !lost.getAndSet(true)) {
+							throw new SQLException("The connection broke", "08S01");
+						}
+						return method.getName().matches("getConnection|prepareStatement")
+								? losingOneResponse(result, method.getReturnType(), lost) : result;
+					});
 		}
 
 	}
