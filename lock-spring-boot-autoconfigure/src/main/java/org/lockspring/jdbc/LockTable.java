@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -116,11 +117,12 @@ final class LockTable {
 	Acquisition acquire(LockAttempt attempt, String predecessor, boolean transferable) {
 		this.oldRows.use(attempt.name());
 		boolean reusable = transferable && this.paths == null;
+		AtomicBoolean tried = new AtomicBoolean();
 		Acquisition result;
 		try {
-			result = this.blocked
-				.await(() -> tryOnce(this.direct, (session) -> attempt.shared() ? share(session, attempt, reusable)
-						: result(acquire(session, attempt, predecessor), attempt, tokens(session, attempt), reusable)));
+			result = this.blocked.await(() -> tryOnce(this.direct, (session) -> attempt.shared()
+					? share(session, attempt, reusable, tried.getAndSet(true))
+					: result(acquire(session, attempt, predecessor), attempt, tokens(session, attempt), reusable)));
 		}
 		catch (DataAccessException ex) {
 			LockUnavailableException failure = translate(ex,
@@ -152,15 +154,21 @@ final class LockTable {
 						: new Acquisition.Busy(null, null);
 	}
 
-	private Acquisition share(JdbcSession session, LockAttempt attempt, boolean transferable) {
+	private Acquisition share(JdbcSession session, LockAttempt attempt, boolean transferable, boolean repeated) {
 		prepare(session, attempt);
-		return rows(session, attempt, this.direct)
+		ReaderRows rows = rows(session, attempt, this.direct);
+		Acquisition result = rows
 			.acquire(
 					(group) -> acquire(session,
 							new LockAttempt(attempt.name(), group, attempt.mode(), attempt.ttl(),
 									attempt.description()),
 							group).granted,
 					(group) -> new Acquisition.Granted(new SharedRow(this, attempt, group, transferable)));
+		if (repeated && result instanceof Acquisition.Busy) {
+			// The earlier try may have written the reader's row
+			rows.release();
+		}
+		return result;
 	}
 
 	LockEntry reserve(LockAttempt attempt) {

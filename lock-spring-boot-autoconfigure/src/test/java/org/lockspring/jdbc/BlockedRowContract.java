@@ -34,11 +34,13 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -216,6 +218,26 @@ abstract class BlockedRowContract {
 
 	private CompletableFuture<Acquisition> onOtherThread(Supplier<CompletionStage<Acquisition>> request) {
 		return CompletableFuture.supplyAsync(request, this.threads).thenCompose((stage) -> stage);
+	}
+
+	@Test
+	@Tag("slow")
+	void blockedReaderThatAWriterOvertakesLeavesNoRow() throws Exception {
+		JdbcLockBackend backend = backend(pool(2), LongTtl.VALUE);
+		String name = "app:{key}";
+		Supplier<LockAttempt> reader = () -> new LockAttempt(name, UUID.randomUUID().toString(), LockMode.EFFICIENCY,
+				LongTtl.VALUE, name, true);
+		LockEntry first = Entries.granted(backend, reader.get());
+		block(name);
+		CompletableFuture<Acquisition> second = onOtherThread(() -> backend.acquire(reader.get()));
+		await().until(() -> backend.findAll(StoredNames.beside(name, "reader"), 10).size() == 2);
+		backend.reserve(attempt(name)).toCompletableFuture().join();
+		// Until its next try has seen the writer, the reader could still join
+		await().until(() -> second.isDone() || backend.findAll(StoredNames.beside(name, "reader"), 10).size() == 1);
+		this.blocker.rollback();
+		assertThat(second).succeedsWithin(PATIENCE).isInstanceOf(Acquisition.Busy.class);
+		first.release().toCompletableFuture().join();
+		assertThat(backend.find(name)).isNull();
 	}
 
 	@Test
