@@ -97,7 +97,10 @@ class LockPoolTests {
 	private void withAllConnectionsInUse(DataSource database, Duration ttl, CriticalSection section) {
 		ExecutorService threads = Executors.newFixedThreadPool(SIZE);
 		CyclicBarrier all = new CyclicBarrier(SIZE);
-		this.application.withBean("dataSource", HikariDataSource.class, () -> pool(database, SIZE)).run((context) -> {
+		HikariDataSource full = pool(database, SIZE);
+		// A pool that grows on demand sometimes stops one connection short
+		full.setMinimumIdle(SIZE);
+		this.application.withBean("dataSource", HikariDataSource.class, () -> full).run((context) -> {
 			DataSource pool = context.getBean(DataSource.class);
 			LockTemplate locks = context.getBean(LockTemplate.class);
 			CompletableFuture<?>[] calls = IntStream.range(0, SIZE)
