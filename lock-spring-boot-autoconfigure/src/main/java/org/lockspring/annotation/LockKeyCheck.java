@@ -108,7 +108,7 @@ final class LockKeyCheck {
 	}
 
 	/**
-	 * Check the values that every call turns into text. Only a whole key may be several.
+	 * Check the values that every call turns into text. Only a whole key may be a list.
 	 */
 	private void checkParts(SpelNode part, boolean whole) {
 		Class<?> type = this.inferred.get(part);

@@ -61,8 +61,8 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		@Nullable BeanResolver beans) {
 
 	/**
-	 * A text without parameters, quotes, and references to beans. No name follows a last
-	 * #.
+	 * A text without parameters, quotes, and references to beans. It may end with #,
+	 * because no parameter name follows.
 	 */
 	private static final Pattern LITERAL = Pattern.compile("[^@#'\"][^#'\"]*#?");
 

@@ -21,7 +21,7 @@ enum MongoFailure {
 	/** The server will refuse the request each time. */
 	REFUSED;
 
-	/** Follows the message of the server. */
+	/** The advice that follows the server's own message. */
 	static final String REFUSAL_REMEDY = "The server refuses this request, so a retry cannot help. Check that it is "
 			+ OldestVersion.MONGODB + " or later, and that the collection is no view and has no validator";
 

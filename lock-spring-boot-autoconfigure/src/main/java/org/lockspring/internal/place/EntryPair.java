@@ -39,7 +39,7 @@ public record EntryPair(LockEntry first, LockEntry second, Executor blocking) im
 		});
 	}
 
-	/** In the order in which the next holder needs them. */
+	/** Release the entries in the order in which the next holder needs them. */
 	@Override
 	public CompletionStage<Ownership> release() {
 		// A failure counts even after a loss, so that the release is repeated

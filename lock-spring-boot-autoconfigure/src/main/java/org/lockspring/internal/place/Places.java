@@ -98,7 +98,7 @@ public final class Places {
 		return answer.place() != null && answer.place().equals(this.fallback);
 	}
 
-	/** Nobody can hold a lock there, as without the table. */
+	/** Return whether the database has refused for good, as it does without the table. */
 	private static boolean isUnusable(Acquisition answer) {
 		return answer instanceof Acquisition.Refused refused && !refused.reason().isRetryable();
 	}
