@@ -104,6 +104,12 @@ class ArchitectureTests {
 
 	private static final String KAFKA = "internal.kafka";
 
+	private static final String RABBIT = "internal.rabbit";
+
+	private static final String JMS = "internal.jms";
+
+	private static final String DELIVERY = "internal.delivery";
+
 	private static final String SUBMISSION = "internal.submission";
 
 	/** What the code for both lines of Spring Boot shares. */
@@ -120,7 +126,8 @@ class ArchitectureTests {
 	 * They do not know each other.
 	 */
 	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "flyway", "memory", REDISSON, KAFKA);
+			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "flyway", "memory", REDISSON, KAFKA,
+			RABBIT, JMS);
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -134,7 +141,8 @@ class ArchitectureTests {
 			Map.entry(List.of("java.sql.."), Set.of("jdbc", DATA_SOURCES, "jpa", "flyway")),
 			Map.entry(List.of("org.flywaydb.."), Set.of("flyway")),
 			Map.entry(List.of("org.springframework.transaction.."),
-					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", KAFKA)),
+					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", KAFKA, JMS,
+							DELIVERY)),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
@@ -152,6 +160,9 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate")),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
 			Map.entry(List.of("org.springframework.kafka..", "org.apache.kafka.."), Set.of(KAFKA)),
+			Map.entry(List.of("org.springframework.amqp..", "com.rabbitmq.."), Set.of(RABBIT)),
+			Map.entry(List.of("org.springframework.jms..", "jakarta.jms..", "org.springframework.messaging.."),
+					Set.of(JMS)),
 			Map.entry(List.of("org.redisson.."), Set.of(REDISSON)),
 			Map.entry(List.of("net.javacrumbs.."), Set.of("shedlock")));
 
@@ -168,7 +179,8 @@ class ArchitectureTests {
 	private static final Set<String> EVENTS = Set.of("CacheRepair#apply", "Campaign#awaitDecision",
 			"FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon", "HeldLease#endKeeping",
 			"LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed", "LeaderElection#revoke",
-			"LeaseObservers#call", "LettuceCommands#failed", "LockLines#reportMaxHold", "LockLines#reportWait",
+			"LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#committed", "ListenerGuard#pause",
+			"LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
 			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",
@@ -398,8 +410,8 @@ class ArchitectureTests {
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
 		for (Set<String> names : List.of(
-				Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, STATE, DATA_SOURCES, "core",
-						"leader", "once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
+				Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, STATE, DATA_SOURCES, DELIVERY,
+						"core", "leader", "once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
 				LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
@@ -411,7 +423,8 @@ class ArchitectureTests {
 		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root");
 		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root");
 		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
-		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, "root", "internal");
+		layers = layers.whereLayer(DELIVERY).mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
+		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, DELIVERY, "root", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
 		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
@@ -452,6 +465,9 @@ class ArchitectureTests {
 			}
 			if (entrance.equals("annotation")) {
 				below.addAll(List.of(SUBMISSION, KEYS));
+			}
+			if (Set.of("annotation", KAFKA, RABBIT, JMS).contains(entrance)) {
+				below.add(DELIVERY);
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);

@@ -156,8 +156,8 @@ public @interface DistributedLock {
 	 * {@link #onBusy} applies to later callers too: they receive a
 	 * {@link org.lockspring.WorkAlreadyDoneException}, or skip the method. SKIP also
 	 * skips it while another caller still does the work, which may fail. Use it only if
-	 * somebody calls again, as a scheduler does. A {@code void} Kafka or after-commit
-	 * listener needs no SKIP: it returns normally if the work is done.
+	 * somebody calls again, as a scheduler does. A Kafka, RabbitMQ, JMS or after-commit
+	 * listener needs no SKIP: a duplicate of committed work is acknowledged.
 	 * <p>
 	 * The database's clock determines the period, which the method finds in
 	 * {@link org.lockspring.once.CurrentRun}. Work never begins before its tick. Clocks

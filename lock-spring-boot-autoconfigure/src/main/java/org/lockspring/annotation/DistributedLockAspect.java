@@ -100,7 +100,7 @@ public class DistributedLockAspect {
 
 			@Override
 			protected @Nullable Object invokeJoinpoint() throws Throwable {
-				return joinPoint.proceed();
+				return joinPoint.proceed(getArguments());
 			}
 
 		};

@@ -1,13 +1,19 @@
 package org.lockspring.annotation;
 
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
+import org.lockspring.internal.delivery.Delivery;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -20,7 +26,20 @@ final class EventListeners {
 
 	private static final String MODULITH = "org.springframework.modulith.events.core.EventPublicationRegistry";
 
+	private static final String MARKER = "org.springframework.messaging.handler.annotation.MessageMapping";
+
 	private static final String KAFKA = "org.springframework.kafka.";
+
+	private static final String JMS = "org.springframework.jms.";
+
+	/** The libraries whose containers the starter guards. */
+	private static final List<String> GUARDED = List.of(KAFKA, "org.springframework.amqp.", JMS);
+
+	private static final Set<String> ACKNOWLEDGERS = Set.of(KAFKA + "support.Acknowledgment",
+			"com.rabbitmq.client.Channel");
+
+	private static final String CONTAINER_DUTIES = "Let its container acknowledge a message after a WorkAlreadyDoneException, "
+			+ "and deliver it again after a pause, without a limit, if RetryableLockFailures matches the exception";
 
 	private EventListeners() {
 	}
@@ -30,14 +49,14 @@ final class EventListeners {
 	 * could catch an exception, and it would only cause another delivery.
 	 */
 	static boolean acknowledgesByReturning(LockedMethod method) {
-		return method.returnType() == void.class && (followsTransaction(method) || isKafkaListener(method))
+		return method.returnType() == void.class && (followsTransaction(method) || isGuarded(method))
 				&& Stream.of(method.method().getParameterTypes())
-					.noneMatch((type) -> type.getName().equals(KAFKA + "support.Acknowledgment"));
+					.noneMatch((type) -> ACKNOWLEDGERS.contains(type.getName()));
 	}
 
 	/** Return whether an event is delivered again if the method fails. */
 	static boolean isRedelivered(LockedMethod method) {
-		return isKafkaListener(method)
+		return isGuarded(method)
 				|| (followsTransaction(method) && ClassUtils.isPresent(MODULITH, method.type().getClassLoader()));
 	}
 
@@ -46,12 +65,66 @@ final class EventListeners {
 		return annotations(method).isPresent("org.springframework.web.bind.annotation.RequestMapping");
 	}
 
-	/** Report a listener whose record no error handler can keep. */
-	static void checkLateFailure(LockedMethod method, Reporter reporter) {
-		if (isKafkaListener(method) && method.completion() != LockedMethod.Completion.RETURN) {
+	/** Return whether it listens to a broker whose containers the starter guards. */
+	static boolean isGuarded(LockedMethod method) {
+		return kind(method).filter((kind) -> GUARDED.stream().anyMatch(kind::startsWith)).isPresent();
+	}
+
+	/** Report a listener whose messages the starter cannot keep. */
+	static void check(LockedMethod method, Reporter reporter) {
+		String kind = kind(method).orElse(null);
+		if (kind == null) {
+			return;
+		}
+		boolean future = method.completion() != LockedMethod.Completion.RETURN;
+		if (!isGuarded(method)) {
+			if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
+				reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+						"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate for ever"
+							.formatted(ClassUtils.getShortName(kind)),
+						CONTAINER_DUTIES
+								+ ". Do not use onBusy = OnBusy.SKIP, which acknowledges a message that has not run");
+			}
+		}
+		else if (future && kind.startsWith(KAFKA)) {
 			reporter.suspect(Risk.ASYNC_KAFKA_LISTENER, method.toString(),
 					"Spring Kafka acknowledges a record whose asynchronous result fails, so a busy lock can lose it",
 					"Let the listener do its work before it returns");
+		}
+		else if (future || annotations(method).isPresent(Async.class)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it is asynchronous, so a message whose lock is busy is lost, or requeued without a pause",
+					"Let the listener do its work before it returns");
+		}
+	}
+
+	/**
+	 * Report a busy lock that can lose the message of this thread.
+	 * @param skipped whether the caller gets no exception
+	 */
+	static void checkBusy(LockedMethod method, boolean skipped, Reporter reporter) {
+		boolean delivered = Delivery.current() != null;
+		if (skipped && delivered && method.isOnceInTransaction() && !isGuarded(method)) {
+			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP has skipped it for a listener while another call was running, so the message is lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP, and catch WorkAlreadyDoneException in the listener");
+		}
+		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN && isGuarded(method)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"its lock was busy in a call that no guarded container has made, so the message may be lost. "
+							+ "The starter guards the standard containers that exist at startup",
+					CONTAINER_DUTIES);
+		}
+	}
+
+	/** Report a listener that has to acknowledge by hand, and has no parameter for it. */
+	static void checkHiddenAcknowledgment(LockedMethod method, Reporter reporter) {
+		// A JMS container acknowledges in any case
+		if (kind(method).filter((kind) -> !kind.startsWith(JMS)).isPresent()) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it has to acknowledge by hand. If it does so through a header, that precedes its commit, and a "
+							+ "crash loses the message",
+					"Take the Acknowledgment or the Channel as a parameter, or let the container acknowledge");
 		}
 	}
 
@@ -61,9 +134,16 @@ final class EventListeners {
 		return listener.getValue("phase").filter((phase) -> !phase.toString().equals("BEFORE_COMMIT")).isPresent();
 	}
 
-	private static boolean isKafkaListener(LockedMethod method) {
-		return Stream.of("KafkaListener", "KafkaHandler")
-			.anyMatch((name) -> annotations(method).isPresent(KAFKA + "annotation." + name));
+	/**
+	 * Return the annotation that carries Spring's marker of listeners. Directly on a
+	 * method, the marker maps requests, as in STOMP.
+	 */
+	private static Optional<String> kind(LockedMethod method) {
+		return annotations(method).stream(MARKER)
+			.map(MergedAnnotation::getMetaSource)
+			.filter(Objects::nonNull)
+			.map((listener) -> listener.getType().getName())
+			.findFirst();
 	}
 
 	private static MergedAnnotations annotations(LockedMethod method) {

@@ -255,7 +255,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods());
 		Reporter reporter = Reporter.of(this.beanFactory);
-		methods().forEach((method) -> EventListeners.checkLateFailure(method, reporter));
+		methods().forEach((method) -> EventListeners.check(method, reporter));
 		protectingMethods().forEach((method) -> LazyResults.check(method.toString(), method.resultType(), reporter));
 		LockSenderCheck.check(this.beanFactory, methods().toList());
 		LockSubmissionCheck.check(this.beanFactory, methods());

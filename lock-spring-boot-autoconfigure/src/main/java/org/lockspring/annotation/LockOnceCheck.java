@@ -76,8 +76,7 @@ final class LockOnceCheck {
 		if (lock.onBusy() == OnBusy.SKIP && EventListeners.isRedelivered(method)) {
 			reporter.report(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
-					"Remove onBusy = OnBusy.SKIP. A void listener still skips work that is done; one with a result or an "
-							+ "Acknowledgment throws WorkAlreadyDoneException to its error handler");
+					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
 		}
 		else if (lock.onBusy() == OnBusy.SKIP && EventListeners.isHandler(method)) {
 			// Not certain, because the client may never repeat a request

@@ -20,6 +20,8 @@ import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.RepeatableWork;
+import org.lockspring.internal.delivery.Delivery;
+import org.lockspring.internal.delivery.Run;
 
 import org.springframework.aop.ProxyMethodInvocation;
 
@@ -53,6 +55,9 @@ final class LockedCall {
 
 	private final AdvicePassage passage;
 
+	/** {@code null} unless a listener's thread calls a {@code once} method. */
+	private final Delivery.@Nullable OnceCall delivered;
+
 	private volatile @Nullable LockLease lease;
 
 	/** Whether the wait for the tick needs the database that the advice chooses. */
@@ -76,6 +81,14 @@ final class LockedCall {
 		this.outer = advised ? locks.stream().filter((lock) -> !beans.isInTransaction(lock)).toList() : locks;
 		this.inner = advised ? locks.stream().filter(beans::isInTransaction).toList() : List.of();
 		this.advice = (advised && !this.outer.isEmpty()) ? new PendingAdvice() : null;
+		Delivery delivery = method.isOnce() ? Delivery.current() : null;
+		this.delivered = (delivery != null)
+				? delivery.beginOnce(method.method(), planned.get(0).request().key(), EventListeners.isGuarded(method))
+				: null;
+		if (this.delivered != null && method.isOnceInTransaction()
+				&& !this.delivered.acknowledgments().intercept(method.method(), invocation.getArguments())) {
+			EventListeners.checkHiddenAcknowledgment(method, beans.reporter());
+		}
 		if (path.start() != null && method.hasKeyFromBean()) {
 			new ChangedKeyCheck(method, planned, beans.reporter()).attachTo((ProxyMethodInvocation) invocation);
 		}
@@ -171,6 +184,7 @@ final class LockedCall {
 		}
 		catch (LockNotAcquiredException ex) {
 			boolean skips = PlannedLock.skips(locks, ex) && !Thread.currentThread().isInterrupted();
+			EventListeners.checkBusy(this.method, skips && !section.begun, this.beans.reporter());
 			// The method itself may throw it, for another lock
 			if (section.begun || (!skips && (rest == null || this.passage.isRetried()))) {
 				throw ex;
@@ -187,7 +201,17 @@ final class LockedCall {
 	/** At the lock's position, replace the result of a refused call. */
 	private @Nullable Object end(@Nullable Object result, @Nullable Rest rest) {
 		Refusal last = this.passage.refusal();
-		return (last != null && rest == null) ? last.tellCaller(this.method) : result;
+		if (rest != null) {
+			return result;
+		}
+		if (last != null) {
+			Run earlier = (this.delivered != null && last.isDuplicate()) ? this.delivered.foundDone() : null;
+			return (earlier != null) ? earlier.result() : last.tellCaller(this.method);
+		}
+		if (this.delivered != null) {
+			this.delivered.returned(result);
+		}
+		return result;
 	}
 
 	private boolean admit(PlannedLock lock, Section section) {
@@ -246,7 +270,19 @@ final class LockedCall {
 		@Override
 		@SuppressWarnings("NullAway") // a callback may return null
 		public @Nullable Object doWithLock(LockLease held) throws Throwable {
-			return this.rest.proceed();
+			Delivery.OnceCall call = LockedCall.this.delivered;
+			if (call == null || !LockedCall.this.method.isOnceInTransaction()) {
+				return this.rest.proceed();
+			}
+			call.starting();
+			try {
+				return this.rest.proceed();
+			}
+			catch (Throwable ex) {
+				// The method has acknowledged in spite of its failure
+				call.acknowledgments().release();
+				throw ex;
+			}
 		}
 
 		@Override

@@ -24,7 +24,9 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.internal.boot.RedisAddress;
+import org.lockspring.internal.runtime.JmsProtection;
 import org.lockspring.internal.runtime.KafkaProtection;
+import org.lockspring.internal.runtime.RabbitProtection;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import reactor.core.publisher.Flux;
@@ -74,7 +76,7 @@ import org.springframework.util.StringUtils;
 		JdbcLockConfiguration.class, MongoLockConfiguration.class, TransactionLockConfiguration.class,
 		LocalTransactionConfiguration.class, LockRunConfiguration.class, LockMistakeConfiguration.class,
 		DeprecatedPropertiesConfiguration.class, RedissonConfiguration.class, KafkaProtection.class,
-		LockBeanAliases.class, EarlyBeans.class })
+		RabbitProtection.class, JmsProtection.class, LockBeanAliases.class, EarlyBeans.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

@@ -50,6 +50,20 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				"FailedRecordTracker", "recoverer")
 			.forEach((name, field) -> reflection.registerTypeIfPresent(classLoader,
 					"org.springframework.kafka.listener." + name, (type) -> type.withField(field)));
+		for (String handler : List.of("amqp", "amqp.rabbit")) {
+			reflection.registerTypeIfPresent(classLoader,
+					"org.springframework." + handler + ".listener.ConditionalRejectingErrorHandler",
+					(type) -> type.withField("exceptionStrategy"));
+		}
+		for (String acknowledger : List.of("org.springframework.kafka.support.Acknowledgment",
+				"com.rabbitmq.client.Channel", "org.springframework.amqp.rabbit.connection.ChannelProxy",
+				"jakarta.jms.Message", "jakarta.jms.TextMessage", "jakarta.jms.BytesMessage", "jakarta.jms.MapMessage",
+				"jakarta.jms.ObjectMessage", "jakarta.jms.StreamMessage")) {
+			if (ClassUtils.isPresent(acknowledger, classLoader)) {
+				hints.proxies().registerJdkProxy(TypeReference.of(acknowledger));
+				reflection.registerType(TypeReference.of(acknowledger), MemberCategory.INVOKE_PUBLIC_METHODS);
+			}
+		}
 		String producer = "org.apache.kafka.clients.producer.Producer";
 		if (ClassUtils.isPresent(producer, classLoader)) {
 			hints.proxies()

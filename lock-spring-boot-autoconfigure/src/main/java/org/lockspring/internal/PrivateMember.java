@@ -45,6 +45,21 @@ public enum PrivateMember {
 	LOADER_QUERY("org.hibernate.loader.ast.internal.SingleIdEntityLoaderProvidedQueryImpl", "namedQueryMemento",
 			"an entity with a custom loader may not be compared with its row"),
 
+	KAFKA_RECORD_INTERCEPTOR("org.springframework.kafka.listener.AbstractMessageListenerContainer",
+			"getRecordInterceptor()", "a Kafka listener drops a record whose lock is busy"),
+
+	KAFKA_BATCH_INTERCEPTOR("org.springframework.kafka.listener.AbstractMessageListenerContainer",
+			"getBatchInterceptor()", "a Kafka listener drops a batch whose lock is busy"),
+
+	KAFKA_INTERCEPTS_FIRST("org.springframework.kafka.listener.AbstractMessageListenerContainer",
+			"isInterceptBeforeTx()", "a duplicate fails the whole batch of a Kafka transaction"),
+
+	RABBIT_ADVICE("org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer", "getAdviceChain()",
+			"a RabbitMQ listener requeues a message whose lock is busy without a pause"),
+
+	JMS_METHOD("org.springframework.jms.listener.adapter.MessagingMessageListenerAdapter", "getHandlerMethod()",
+			"a JMS message whose lock is busy uses up the broker's delivery attempts"),
+
 	REDISSON_COMMANDS("org.redisson.RedissonObject", "commandExecutor", "the locks in lock.redisson.names fail");
 
 	private final String owner;

@@ -1,24 +1,36 @@
 package org.lockspring.composition;
 
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
+import com.rabbitmq.client.Channel;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.LockRequest;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.context.event.EventListener;
+import org.springframework.jms.annotation.JmsListener;
 import org.springframework.kafka.annotation.KafkaHandler;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.messaging.handler.annotation.MessageMapping;
 import org.springframework.modulith.events.ApplicationModuleListener;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Which listeners return normally if their work is done. */
 @UsesServer("h2")
@@ -32,9 +44,11 @@ class EventListenerTests {
 			for (int i = 0; i < 2; i++) {
 				listeners.kafka(() -> wallets.add(1));
 				listeners.handler(() -> wallets.add(1));
+				listeners.rabbit(() -> wallets.add(1));
+				listeners.jms(() -> wallets.add(1));
 				listeners.afterCommit(() -> wallets.add(1));
 			}
-			assertThat(wallets.balance()).isEqualTo(103);
+			assertThat(wallets.balance()).isEqualTo(105);
 			assertThat(Wallets.reports(context)).isEmpty();
 		});
 	}
@@ -44,7 +58,8 @@ class EventListenerTests {
 		Wallets.application("memory", Listeners.class).run((context) -> {
 			Listeners listeners = context.getBean(Listeners.class);
 			for (Runnable call : List.<Runnable>of(() -> listeners.manual(null), listeners::replying,
-					() -> listeners.beforeCommit("event"), () -> listeners.synchronous("event"))) {
+					() -> listeners.channel(null), listeners::request, () -> listeners.beforeCommit("event"),
+					() -> listeners.synchronous("event"))) {
 				call.run();
 				assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(call::run);
 			}
@@ -65,11 +80,95 @@ class EventListenerTests {
 	@Test
 	void skippingABusyEventIsAMistake() {
 		Wallets.application("memory", Skipping.class)
-			.run((context) -> assertThat(Wallets.reports(context)).hasSize(2)
+			.run((context) -> assertThat(Wallets.reports(context)).hasSize(4)
 				.allSatisfy((report) -> assertThat(report).contains("Skipping#", "can be lost", "Remove onBusy")));
 	}
 
+	@Test
+	void listenerThatTheStarterCannotGuardIsReported() {
+		Wallets.application("memory", Unguarded.class).run((context) -> {
+			assertThat(Wallets.reports(context)).satisfiesExactlyInAnyOrder(
+					(report) -> assertThat(report).contains("Unguarded#once", "@EventListenerTests.QueueListener",
+							"acknowledge a message after"),
+					(report) -> assertThat(report).contains("Unguarded#skipping", "Do not use onBusy"),
+					(report) -> assertThat(report).contains("Unguarded#detached", "it is asynchronous"));
+			Unguarded listeners = context.getBean(Unguarded.class);
+			listeners.once();
+			assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(listeners::once);
+			context.getBean(LockTemplate.class)
+				.execute(LockRequest.of("late"),
+						(lease) -> assertThatThrownBy(CompletableFuture.runAsync(listeners::late)::join)
+							.hasCauseInstanceOf(LockNotAcquiredException.class));
+			assertThat(Wallets.reports(context)).last().asString().contains("Unguarded#late", "no guarded container");
+		});
+	}
+
+	@MessageMapping
+	@Retention(RetentionPolicy.RUNTIME)
+	@interface QueueListener {
+
+	}
+
+	@JmsListener(destination = "events")
+	@Retention(RetentionPolicy.RUNTIME)
+	@interface EventsListener {
+
+	}
+
+	static class Unguarded {
+
+		@QueueListener
+		@DistributedLock(key = "once", mode = LockMode.CORRECTNESS, once = "forever")
+		void once() {
+		}
+
+		@QueueListener
+		@DistributedLock(key = "skipping", onBusy = OnBusy.SKIP)
+		void skipping() {
+		}
+
+		@QueueListener
+		@DistributedLock("plain")
+		void plain() {
+		}
+
+		@Async
+		@RabbitListener(queues = "events")
+		@DistributedLock("detached")
+		void detached() {
+		}
+
+		@RabbitListener(queues = "events")
+		@DistributedLock("late")
+		void late() {
+		}
+
+	}
+
 	static class Listeners {
+
+		@RabbitListener(queues = "events")
+		@RabbitListener(queues = "others")
+		@DistributedLock(key = "rabbit", mode = LockMode.CORRECTNESS, once = "forever")
+		void rabbit(Runnable work) {
+			work.run();
+		}
+
+		@EventsListener
+		@DistributedLock(key = "jms", mode = LockMode.CORRECTNESS, once = "forever")
+		void jms(Runnable work) {
+			work.run();
+		}
+
+		@RabbitListener(queues = "events")
+		@DistributedLock(key = "by-hand", mode = LockMode.CORRECTNESS, once = "forever")
+		void channel(Channel channel) {
+		}
+
+		@MessageMapping("/chat")
+		@DistributedLock(key = "request", mode = LockMode.CORRECTNESS, once = "forever")
+		void request() {
+		}
 
 		@KafkaListener(topics = "events")
 		@DistributedLock(key = "kafka", mode = LockMode.CORRECTNESS, once = "forever")
@@ -113,6 +212,16 @@ class EventListenerTests {
 	}
 
 	static class Skipping {
+
+		@RabbitListener(queues = "events")
+		@DistributedLock(key = "rabbit", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)
+		void rabbit(String event) {
+		}
+
+		@JmsListener(destination = "events")
+		@DistributedLock(key = "jms", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)
+		void jms(String event) {
+		}
 
 		@KafkaListener(topics = "events")
 		@DistributedLock(key = "kafka", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.TrackedLease;
+import org.lockspring.internal.delivery.Delivery;
 
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
@@ -249,6 +250,9 @@ public final class TransactionState implements TransactionSynchronization, Prior
 	public void afterCommit() {
 		this.phase = Phase.COMPLETED;
 		this.committed = this.status != null && !this.status.isReadOnly();
+		if (this.committed) {
+			Delivery.committed();
+		}
 	}
 
 	@Override

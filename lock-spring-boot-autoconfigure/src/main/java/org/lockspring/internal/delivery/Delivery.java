@@ -1,0 +1,176 @@
+package org.lockspring.internal.delivery;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one call of a listener has done so far. It belongs to the container's thread, on
+ * which transactions and {@code once} methods report to it.
+ */
+public final class Delivery {
+
+	private static final ThreadLocal<Delivery> current = new ThreadLocal<>();
+
+	private final UnfinishedRuns unfinished;
+
+	private final List<Class<?>> acknowledgers;
+
+	/** How many deliveries in a row locks have ended on this thread before. */
+	private final int streak;
+
+	private final Map<String, Run> runs = new HashMap<>();
+
+	private int commits;
+
+	private boolean once;
+
+	/** How many {@code once} methods have started, and have not returned. */
+	private int incomplete;
+
+	private @Nullable Duplicate duplicate;
+
+	Delivery(UnfinishedRuns unfinished, List<Class<?>> acknowledgers, int streak) {
+		this.unfinished = unfinished;
+		this.acknowledgers = acknowledgers;
+		this.streak = streak;
+	}
+
+	/** Return the delivery of this thread; {@code null} outside a guarded listener. */
+	public static @Nullable Delivery current() {
+		return current.get();
+	}
+
+	/** Note that this thread has committed a transaction that can write. */
+	public static void committed() {
+		Delivery delivery = current.get();
+		if (delivery != null) {
+			delivery.commits++;
+		}
+	}
+
+	void bind() {
+		current.set(this);
+	}
+
+	/** Detach the delivery of this thread, if it has one. */
+	public static void unbind() {
+		current.remove();
+	}
+
+	/**
+	 * Begin the call of a {@code once} method.
+	 * @param listener whether it is the listener itself, so that its key stands for all
+	 * messages of the delivery
+	 */
+	public OnceCall beginOnce(Object method, String key, boolean listener) {
+		this.once |= listener;
+		return new OnceCall(method, key, listener);
+	}
+
+	/** Keep what the next delivery needs in order to get further. */
+	void failed(LockOutcome outcome) {
+		this.unfinished.addAll(this.runs);
+		if (outcome == LockOutcome.DUPLICATE && this.duplicate != null) {
+			this.unfinished.markUncaught(this.duplicate.method());
+		}
+	}
+
+	int streak() {
+		return this.streak;
+	}
+
+	/** Return whether it has committed something that the next delivery would repeat. */
+	boolean hasCommitted() {
+		return this.commits > 0;
+	}
+
+	boolean hasProgressed() {
+		return hasCommitted() || !this.runs.isEmpty();
+	}
+
+	/** Return whether a completion record decides if the failed work runs again. */
+	boolean hasFailedInOnce() {
+		return this.incomplete > 0;
+	}
+
+	/** Return whether the listener itself has {@code once}. */
+	boolean isOnce() {
+		return this.once;
+	}
+
+	/** Return whether the listener has not run, because its own work was done. */
+	boolean isDuplicate() {
+		return this.duplicate != null && this.duplicate.listener();
+	}
+
+	/** Return whether the last duplicate was the work of a delivery that has failed. */
+	boolean hasMetUnfinishedRun() {
+		return this.duplicate != null && this.duplicate.unfinished();
+	}
+
+	private record Duplicate(Object method, boolean listener, boolean unfinished) {
+	}
+
+	/** One call of a {@code once} method. No later delivery repeats its commits. */
+	public final class OnceCall {
+
+		private final Object method;
+
+		private final String key;
+
+		private final boolean listener;
+
+		private final int commitsBefore = Delivery.this.commits;
+
+		private final HeldAcknowledgments acknowledgments = new HeldAcknowledgments(Delivery.this.acknowledgers);
+
+		private boolean started;
+
+		private OnceCall(Object method, String key, boolean listener) {
+			this.method = method;
+			this.key = key;
+			this.listener = listener;
+		}
+
+		public HeldAcknowledgments acknowledgments() {
+			return this.acknowledgments;
+		}
+
+		/** Note that the method starts, in the transaction of its completion record. */
+		public void starting() {
+			Delivery.this.incomplete += this.started ? 0 : 1;
+			this.started = true;
+			this.acknowledgments.hold();
+		}
+
+		/** Note that the method has run. */
+		public void returned(@Nullable Object result) {
+			Delivery.this.incomplete -= this.started ? 1 : 0;
+			Delivery.this.commits = this.commitsBefore;
+			if (Delivery.this.runs.size() < UnfinishedRuns.CAPACITY) {
+				Delivery.this.runs.put(this.key, new Run(result));
+			}
+			this.acknowledgments.release();
+		}
+
+		/**
+		 * Note that the work was done before.
+		 * @return the run whose result the caller gets; {@code null} for a real duplicate
+		 */
+		public @Nullable Run foundDone() {
+			Delivery.this.commits = this.commitsBefore;
+			Run earlier = Delivery.this.unfinished.take(this.key);
+			if (earlier != null) {
+				Delivery.this.runs.put(this.key, earlier);
+			}
+			boolean passes = earlier != null && Delivery.this.unfinished.isUncaught(this.method);
+			Delivery.this.duplicate = new Duplicate(this.method, this.listener, earlier != null && !passes);
+			return passes ? earlier : null;
+		}
+
+	}
+
+}

@@ -1,0 +1,21 @@
+package org.lockspring.internal.delivery;
+
+/** What a container does with the messages of a listener that has thrown an exception. */
+public enum Verdict {
+
+	/** They are duplicates of committed work. */
+	ACKNOWLEDGE,
+
+	/** Deliver them again, after {@link ListenerGuard#pause a pause}. */
+	REPEAT,
+
+	/** The outcome is that of one message in a batch, so deliver them one by one. */
+	SPLIT,
+
+	/** End the path for failures at once, because a retry would repeat committed work. */
+	DISCARD,
+
+	/** Take the application's ordinary path for failures. */
+	FAIL
+
+}

@@ -1,0 +1,75 @@
+package org.lockspring.internal.rabbit;
+
+import java.util.Objects;
+
+import org.aopalliance.aop.Advice;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.delivery.ListenerGuard;
+import org.lockspring.internal.delivery.ListenerGuards;
+
+import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ErrorHandler;
+import org.springframework.util.ObjectUtils;
+
+/**
+ * The outermost advice of a container, so that the application's own sees each failure
+ * first. By default, Spring AMQP requeues a failed message at once, and without a limit.
+ */
+public final class RabbitAdvice implements MethodInterceptor {
+
+	private final AbstractMessageListenerContainer container;
+
+	private final ListenerGuard guard;
+
+	private final boolean ownHandler;
+
+	private RabbitAdvice(AbstractMessageListenerContainer container, ListenerGuards guards) {
+		this.container = container;
+		this.guard = guards.create(String.join(", ", container.getQueueNames()), AmqpException.class,
+				container::isActive);
+		this.ownHandler = !isDefault(container.getErrorHandler());
+	}
+
+	/** Guard a container before its start. */
+	public static void addTo(AbstractMessageListenerContainer container, ListenerGuards guards) {
+		PrivateMember.RABBIT_ADVICE.get(container).filter((own) -> !container.isRunning()).ifPresent((own) -> {
+			container
+				.setAdviceChain(ObjectUtils.addObjectToArray((Advice[]) own, new RabbitAdvice(container, guards), 0));
+			// The container applies its advice when it starts after a shutdown
+			container.shutdown();
+		});
+	}
+
+	/**
+	 * No method tells who has created a handler, whose package depends on the version.
+	 */
+	private static boolean isDefault(ErrorHandler handler) {
+		ErrorHandler standard = new SimpleMessageListenerContainer().getErrorHandler();
+		try {
+			return handler.getClass() == standard.getClass() && strategy(handler) == strategy(standard);
+		}
+		catch (BeansException ex) {
+			return false; // reported as the application's own
+		}
+	}
+
+	private static Class<?> strategy(ErrorHandler handler) {
+		return Objects.requireNonNull(new DirectFieldAccessor(handler).getPropertyValue("exceptionStrategy"))
+			.getClass();
+	}
+
+	@Override
+	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+		new RabbitDelivery((ProxyMethodInvocation) invocation, this.container, this.guard, this.ownHandler).deliver();
+		return null;
+	}
+
+}

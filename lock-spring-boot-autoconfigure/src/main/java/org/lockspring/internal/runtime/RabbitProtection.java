@@ -1,0 +1,27 @@
+package org.lockspring.internal.runtime;
+
+import com.rabbitmq.client.Channel;
+import org.lockspring.internal.delivery.ListenerGuards;
+import org.lockspring.internal.rabbit.RabbitAdvice;
+
+import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+
+/** Prepares Spring AMQP for locks. */
+@ConditionalOnClass({ RabbitListenerEndpointRegistry.class, Channel.class })
+public final class RabbitProtection extends ListenerProtection {
+
+	public RabbitProtection(ListableBeanFactory beans) {
+		super(beans);
+	}
+
+	@Override
+	void protect(ListenerGuards guards) {
+		existing(RabbitListenerEndpointRegistry.class).flatMap((registry) -> registry.getListenerContainers().stream())
+			.filter(AbstractMessageListenerContainer.class::isInstance)
+			.forEach((container) -> RabbitAdvice.addTo((AbstractMessageListenerContainer) container, guards));
+	}
+
+}
