@@ -33,6 +33,8 @@ public enum InstalledServer {
 
 	MONGODB("mongod", true),
 
+	RABBITMQ("rabbitmq-server", false),
+
 	PGBOUNCER("pgbouncer", true),
 
 	TWEMPROXY("nutcracker", true);
