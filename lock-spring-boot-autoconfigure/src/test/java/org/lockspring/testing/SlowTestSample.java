@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class SlowTestSample implements ExecutionCondition {
 
-	static final int PARTS = 4;
+	static final int PARTS = 8;
 
 	/** The contracts of the stores, and the tests that CI verifies to have run. */
 	private static final Pattern ALWAYS = Pattern

@@ -24,8 +24,9 @@ class SlowTestSampleTests {
 		for (int seed = 7; seed < 7 + SlowTestSample.PARTS; seed++) {
 			run(String.valueOf(seed));
 		}
-		assertThat(ran).containsExactlyInAnyOrder("slow", "case 1", "case 2", "case 3", "single", "fast", "fast",
-				"fast", "fast");
+		assertThat(ran).filteredOn("fast"::equals).hasSize(SlowTestSample.PARTS);
+		assertThat(ran).filteredOn((test) -> !test.equals("fast"))
+			.containsExactlyInAnyOrder("slow", "case 1", "case 2", "case 3", "single");
 	}
 
 	@Test
@@ -50,8 +51,9 @@ class SlowTestSampleTests {
 		for (int seed = 0; seed < SlowTestSample.PARTS; seed++) {
 			run(String.valueOf(seed), true, Store.class, Upgrade.class);
 		}
-		assertThat(ran).containsExactlyInAnyOrder("contract", "contract", "contract", "contract", "case 1", "case 2",
-				"case 3", "single");
+		assertThat(ran).filteredOn("contract"::equals).hasSize(SlowTestSample.PARTS);
+		assertThat(ran).filteredOn((test) -> !test.equals("contract"))
+			.containsExactlyInAnyOrder("case 1", "case 2", "case 3", "single");
 	}
 
 	private static void run(String seed) {
