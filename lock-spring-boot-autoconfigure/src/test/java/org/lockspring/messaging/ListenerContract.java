@@ -207,7 +207,7 @@ abstract class ListenerContract {
 		List<SmartLifecycle> survivors = this.instances.stream()
 			.<SmartLifecycle>map((instance) -> instance.getBean(registry()))
 			.toList();
-		survivors.forEach(ListenerContract::stop);
+		survivors.forEach(this::stop);
 		List<String> arguments = new ArrayList<>(List.of(listeners().getName(), "stalls=true", "lock.ttl=3s"));
 		arguments.addAll(this.properties);
 		arguments.addAll(victimProperties());
@@ -232,7 +232,7 @@ abstract class ListenerContract {
 		assertStoredOnce("first");
 	}
 
-	static void stop(SmartLifecycle registry) {
+	void stop(SmartLifecycle registry) {
 		CompletableFuture<Boolean> stopped = new CompletableFuture<>();
 		registry.stop(() -> stopped.complete(true));
 		await().until(stopped::isDone);

@@ -1,6 +1,7 @@
 package org.lockspring.messaging;
 
 import java.io.IOException;
+import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,9 +35,10 @@ import org.springframework.amqp.rabbit.connection.ConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
-import org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.support.AmqpHeaders;
+import org.springframework.beans.BeanUtils;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
@@ -44,9 +46,11 @@ import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.stereotype.Component;
+import org.springframework.util.ErrorHandler;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
 
 /**
  * The contract uses quorum queues, which dead-letter a message after three deliveries.
@@ -55,7 +59,7 @@ import static org.awaitility.Awaitility.await;
 class RabbitListenerTests extends ListenerContract {
 
 	private static final List<String> SCRIPTS = List.of("script", "script-catching", "script-batch", "script-manual",
-			"script-own", "script-retry", "script-transacted", "paid-orders");
+			"script-own", "script-retry", "script-transacted", "script-both", "paid-orders");
 
 	private RabbitServer server;
 
@@ -104,6 +108,12 @@ class RabbitListenerTests extends ListenerContract {
 		return RabbitListenerEndpointRegistry.class;
 	}
 
+	/** In Spring AMQP 3, a direct container cannot start after an asynchronous stop. */
+	@Override
+	void stop(SmartLifecycle registry) {
+		registry.stop();
+	}
+
 	@Override
 	List<String> queues() {
 		return List.of("once", "inner", "manual", "batch", "manual-batch", "direct");
@@ -128,7 +138,7 @@ class RabbitListenerTests extends ListenerContract {
 	@Override
 	boolean hasAcknowledgedAll(String queue) {
 		List<AbstractMessageListenerContainer> containers = this.instances.stream()
-			.flatMap((instance) -> instance.getBean(RabbitListenerEndpointRegistry.class)
+			.<Object>flatMap((instance) -> instance.getBean(RabbitListenerEndpointRegistry.class)
 				.getListenerContainers()
 				.stream())
 			.map(AbstractMessageListenerContainer.class::cast)
@@ -203,20 +213,21 @@ class RabbitListenerTests extends ListenerContract {
 		assertThat(reports()).contains("of " + queue + ": the application's own error handling");
 	}
 
-	@Test
-	void transactionOfTheContainerSendsOnce() throws Exception {
+	@ParameterizedTest
+	@ValueSource(strings = { "script-transacted", "script-both" })
+	void transactionOfTheContainerSendsOnce(String queue) throws Exception {
 		RabbitTemplate inTransaction = new RabbitTemplate(this.instances.get(0).getBean(ConnectionFactory.class));
 		inTransaction.setChannelTransacted(true);
 		try (LockLease held = hold(id("busy"))) {
-			play("script-transacted", () -> {
+			play(queue, () -> {
 				inTransaction.convertAndSend("sent", "text");
 				this.inbox.storeLocked(held.key());
 			});
 			await().during(Duration.ofSeconds(2)).until(() -> Attempts.of(id("busy")) == 2);
 		}
-		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll("script-transacted"));
+		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll(queue));
 		assertThat(drain("sent")).containsExactly("text");
-		assertThat(reports()).contains("of script-transacted: a refused message goes back to the broker");
+		assertThat(reports()).contains("of " + queue + ": a refused message goes back to the broker");
 	}
 
 	@Test
@@ -316,10 +327,18 @@ class RabbitListenerTests extends ListenerContract {
 	static class Scripts {
 
 		@Bean
-		@SuppressWarnings("removal") // Spring Boot 3 lacks its successor
+
 		static SimpleRabbitListenerContainerFactory own(ConnectionFactory connections) {
 			SimpleRabbitListenerContainerFactory factory = factory(connections);
-			factory.setErrorHandler(new ConditionalRejectingErrorHandler((failure) -> true));
+			// The standard handler with its own strategy, whose package depends on the
+			// version
+			Constructor<?> withStrategy = Stream
+				.of(new SimpleMessageListenerContainer().getErrorHandler().getClass().getConstructors())
+				.filter((constructor) -> constructor.getParameterCount() == 1)
+				.findFirst()
+				.orElseThrow();
+			factory.setErrorHandler((ErrorHandler) BeanUtils.instantiateClass(withStrategy,
+					mock(withStrategy.getParameterTypes()[0], (call) -> true)));
 			return factory;
 		}
 
@@ -360,6 +379,7 @@ class RabbitListenerTests extends ListenerContract {
 			ids.forEach(Inbox::runScript);
 		}
 
+		@RabbitListener(queues = "script-both", ackMode = "MANUAL", containerFactory = "transacted")
 		@RabbitListener(queues = "classic-manual", ackMode = "MANUAL")
 		public void acknowledging(String id, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag)
 				throws IOException {

@@ -70,11 +70,11 @@ final class RabbitDelivery {
 			}
 			switch (open.isEmpty() ? Verdict.FAIL : this.guard.judge(failure, delivered, this.transacted)) {
 				case REPEAT -> {
-					if (!this.guard.pause(failure, this.transacted) || this.transacted || !this.settlements.isOpen()) {
+					if (!this.guard.pause(failure, this.transacted) || !this.settlements.isOpen()) {
 						throw requeuing(failure, open);
 					}
-					if (this.guard.shouldMakeWay() && this.settlements.canRequeue(open)) {
-						if (!this.settlements.requeue(open)) {
+					if (this.transacted || (this.guard.shouldMakeWay() && this.settlements.canRequeue(open))) {
+						if (!this.settlements.requeue(open, this.transacted) || this.transacted) {
 							throw requeuing(failure, open);
 						}
 						return;
@@ -139,13 +139,12 @@ final class RabbitDelivery {
 	}
 
 	/**
-	 * Any other outer type restarts the consumer, which costs each of its messages a
-	 * delivery. The rejection lets the container settle them under MANUAL as well.
+	 * Any other outer type restarts the consumer, which costs its messages a delivery.
 	 */
 	@SuppressWarnings("removal") // Spring Boot 3 lacks its successor
 	private static AmqpException requeuing(Throwable failure, List<Message> messages) {
 		return new ListenerExecutionFailedException("A lock has refused the message",
-				new ImmediateRequeueAmqpException(rejection(failure)), messages.toArray(Message[]::new));
+				new ImmediateRequeueAmqpException(failure), messages.toArray(Message[]::new));
 	}
 
 	private static AmqpException rejection(Throwable failure) {

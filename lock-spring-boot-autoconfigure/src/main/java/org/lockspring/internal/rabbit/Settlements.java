@@ -122,21 +122,36 @@ final class Settlements {
 	}
 
 	/** Requeue messages, and return {@code false} if the container has to. */
-	boolean requeue(List<Message> waiting) throws IOException {
-		for (Message message : waiting) {
-			if (this.mode.isManual() && claim(message)) {
+	boolean requeue(List<Message> waiting, boolean transacted) throws IOException {
+		if (!this.mode.isManual()) {
+			return false;
+		}
+		if (transacted) {
+			this.channel.txRollback();
+		}
+		// The rollback has also undone the listener's acknowledgments
+		for (Message message : transacted ? this.messages : waiting) {
+			if (ownsTag(message)) {
+				this.settled.add(tag(message));
 				this.channel.basicReject(tag(message), true);
 			}
 		}
-		return this.mode.isManual();
+		if (transacted) {
+			this.channel.txCommit();
+		}
+		return true;
+	}
+
+	private boolean claim(Message message) {
+		return ownsTag(message) && this.settled.add(tag(message));
 	}
 
 	/** The parts of a producer's batch share one tag, which belongs to the last part. */
-	private boolean claim(Message message) {
+	private static boolean ownsTag(Message message) {
 		MessageProperties properties = message.getMessageProperties();
 		boolean part = properties.getHeaders().containsKey(AmqpHeaders.BATCH_SIZE)
 				&& !properties.getHeaders().containsKey(MessageProperties.SPRING_BATCH_FORMAT);
-		return (!part || properties.isLastInBatch()) && this.settled.add(tag(message));
+		return !part || properties.isLastInBatch();
 	}
 
 	private static long tag(Message message) {

@@ -19,7 +19,9 @@ public final class RabbitProtection extends ListenerProtection {
 
 	@Override
 	void protect(ListenerGuards guards) {
-		existing(RabbitListenerEndpointRegistry.class).flatMap((registry) -> registry.getListenerContainers().stream())
+		// The interface of the containers has moved between versions
+		existing(RabbitListenerEndpointRegistry.class)
+			.<Object>flatMap((registry) -> registry.getListenerContainers().stream())
 			.filter(AbstractMessageListenerContainer.class::isInstance)
 			.forEach((container) -> RabbitAdvice.addTo((AbstractMessageListenerContainer) container, guards));
 	}
