@@ -109,10 +109,11 @@ final class EventListeners {
 					"SKIP has skipped it for a listener while another call was running, so the message is lost if that one fails",
 					"Remove onBusy = OnBusy.SKIP, and catch WorkAlreadyDoneException in the listener");
 		}
-		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN && isGuarded(method)) {
+		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN
+				&& kind(method).isPresent()) {
 			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its lock was busy in a call that no guarded container has made, so the message may be lost. "
-							+ "The starter guards the standard containers that exist at startup",
+							+ "The starter guards the standard Kafka, RabbitMQ and JMS containers that exist at startup",
 					CONTAINER_DUTIES);
 		}
 	}

@@ -3,6 +3,7 @@ package org.lockspring.composition;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 import com.rabbitmq.client.Channel;
@@ -95,11 +96,15 @@ class EventListenerTests {
 			Unguarded listeners = context.getBean(Unguarded.class);
 			listeners.once();
 			assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(listeners::once);
-			context.getBean(LockTemplate.class)
-				.execute(LockRequest.of("late"),
-						(lease) -> assertThatThrownBy(CompletableFuture.runAsync(listeners::late)::join)
-							.hasCauseInstanceOf(LockNotAcquiredException.class));
-			assertThat(Wallets.reports(context)).last().asString().contains("Unguarded#late", "no guarded container");
+			Map.<String, Runnable>of("late", listeners::late, "plain", listeners::plain).forEach((key, listener) -> {
+				context.getBean(LockTemplate.class)
+					.execute(LockRequest.of(key),
+							(lease) -> assertThatThrownBy(CompletableFuture.runAsync(listener)::join)
+								.hasCauseInstanceOf(LockNotAcquiredException.class));
+				assertThat(Wallets.reports(context)).last()
+					.asString()
+					.contains("Unguarded#" + key, "no guarded container");
+			});
 		});
 	}
 
