@@ -249,6 +249,20 @@ abstract class ListenerContract {
 	}
 
 	@Test
+	void duplicateOfAMessageThatHasCommittedStopsAtItsOnceMethod() throws Exception {
+		try (LockLease held = hold(id("busy"))) {
+			for (int deliveries : List.of(1, 2)) {
+				play("script", () -> {
+					this.inbox.storeOnce(id("first"));
+					this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key()));
+				});
+				await().until(() -> Attempts.of(id("first")) >= deliveries && hasAcknowledgedAll("script"));
+			}
+		}
+		assertThat(stored(id("deposit"))).isOne();
+	}
+
+	@Test
 	void onceMethodWhoseCallbackIsRefusedIsDone() throws Exception {
 		try (LockLease held = hold(id("busy"))) {
 			play("script", () -> this.inbox.runOnce(id("job"),

@@ -78,6 +78,11 @@ public final class Delivery {
 		}
 	}
 
+	/** Note that no delivery follows the failure, so its runs have duplicates again. */
+	void finish() {
+		this.runs.keySet().forEach(this.unfinished::take);
+	}
+
 	int streak() {
 		return this.streak;
 	}

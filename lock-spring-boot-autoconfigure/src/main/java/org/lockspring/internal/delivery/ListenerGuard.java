@@ -110,6 +110,7 @@ public final class ListenerGuard {
 			case INCURABLE, NONE -> Verdict.FAIL;
 		};
 		if (verdict == Verdict.ACKNOWLEDGE || verdict == Verdict.DISCARD) {
+			delivery.finish();
 			forget();
 		}
 		return verdict;
@@ -140,8 +141,7 @@ public final class ListenerGuard {
 
 	private Verdict committed(Delivery delivery, boolean batch, boolean mustRollBack, Throwable failure) {
 		if (batch) {
-			// Nothing tells which of the messages are done, and the others must not be
-			// lost
+			// Nothing tells which messages are done, and the others must not be lost
 			reportCommit(delivery);
 			return mustRollBack ? Verdict.FAIL : Verdict.SPLIT;
 		}
