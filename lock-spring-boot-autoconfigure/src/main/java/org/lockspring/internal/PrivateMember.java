@@ -57,6 +57,10 @@ public enum PrivateMember {
 	RABBIT_ADVICE("org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer", "getAdviceChain()",
 			"a RabbitMQ listener requeues a message whose lock is busy without a pause"),
 
+	/** Spring AMQP has a getter only since a later release of 3.2. */
+	RABBIT_ERROR_HANDLER("org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer", "errorHandler",
+			"a RabbitMQ listener leaves a busy lock and a duplicate to its error handler"),
+
 	JMS_METHOD("org.springframework.jms.listener.adapter.MessagingMessageListenerAdapter", "getHandlerMethod()",
 			"a JMS message whose lock is busy uses up the broker's delivery attempts"),
 

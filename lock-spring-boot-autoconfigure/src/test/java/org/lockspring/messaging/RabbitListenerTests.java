@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.messaging.Inbox.Attempts;
 import org.lockspring.once.LockRuns;
 import org.lockspring.testing.Examples;
@@ -333,7 +334,10 @@ class RabbitListenerTests extends ListenerContract {
 			// The standard handler with its own strategy, whose package depends on the
 			// version
 			Constructor<?> withStrategy = Stream
-				.of(new SimpleMessageListenerContainer().getErrorHandler().getClass().getConstructors())
+				.of(PrivateMember.RABBIT_ERROR_HANDLER.get(new SimpleMessageListenerContainer())
+					.orElseThrow()
+					.getClass()
+					.getConstructors())
 				.filter((constructor) -> constructor.getParameterCount() == 1)
 				.findFirst()
 				.orElseThrow();

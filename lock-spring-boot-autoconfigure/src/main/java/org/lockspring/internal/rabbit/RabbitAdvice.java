@@ -16,7 +16,6 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.util.ErrorHandler;
 import org.springframework.util.ObjectUtils;
 
 /**
@@ -35,7 +34,7 @@ public final class RabbitAdvice implements MethodInterceptor {
 		this.container = container;
 		this.guard = guards.create(String.join(", ", container.getQueueNames()), AmqpException.class,
 				container::isActive);
-		this.ownHandler = !isDefault(container.getErrorHandler());
+		this.ownHandler = PrivateMember.RABBIT_ERROR_HANDLER.get(container).filter(RabbitAdvice::isDefault).isEmpty();
 	}
 
 	/** Guard a container before its start. */
@@ -51,8 +50,8 @@ public final class RabbitAdvice implements MethodInterceptor {
 	/**
 	 * No method tells who has created a handler, whose package depends on the version.
 	 */
-	private static boolean isDefault(ErrorHandler handler) {
-		ErrorHandler standard = new SimpleMessageListenerContainer().getErrorHandler();
+	private static boolean isDefault(Object handler) {
+		Object standard = PrivateMember.RABBIT_ERROR_HANDLER.get(new SimpleMessageListenerContainer()).orElseThrow();
 		try {
 			return handler.getClass() == standard.getClass() && strategy(handler) == strategy(standard);
 		}
@@ -61,7 +60,7 @@ public final class RabbitAdvice implements MethodInterceptor {
 		}
 	}
 
-	private static Class<?> strategy(ErrorHandler handler) {
+	private static Class<?> strategy(Object handler) {
 		return Objects.requireNonNull(new DirectFieldAccessor(handler).getPropertyValue("exceptionStrategy"))
 			.getClass();
 	}
