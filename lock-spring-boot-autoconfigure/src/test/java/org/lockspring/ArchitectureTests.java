@@ -110,6 +110,8 @@ class ArchitectureTests {
 
 	private static final String DELIVERY = "internal.delivery";
 
+	private static final String HTTP = "internal.http";
+
 	private static final String SUBMISSION = "internal.submission";
 
 	/** What the code for both lines of Spring Boot shares. */
@@ -149,14 +151,14 @@ class ArchitectureTests {
 			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation")),
 			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of("annotation", "kotlin")),
 			Map.entry(List.of("reactor..", "org.reactivestreams.."),
-					Set.of("core", "annotation", "r2dbc", "web", SUBMISSION)),
+					Set.of("core", "annotation", "r2dbc", "web", SUBMISSION, HTTP)),
 			Map.entry(List.of("io.etcd..", "io.grpc.."), Set.of("etcd")),
 			Map.entry(List.of("org.apache.curator..", "org.apache.zookeeper.."), Set.of("zookeeper")),
 			Map.entry(List.of("org.testcontainers.."), Set.of()),
 			Map.entry(List.of("io.micrometer.common..", "io.micrometer.observation.."), Set.of("observation")),
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
-					Set.of("web", SUBMISSION)),
+					Set.of("web", SUBMISSION, HTTP)),
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate")),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
 			Map.entry(List.of("org.springframework.kafka..", "org.apache.kafka.."), Set.of(KAFKA)),
@@ -409,10 +411,9 @@ class ArchitectureTests {
 			.definedBy(ROOT)
 			.layer("internal")
 			.definedBy(ROOT + ".internal");
-		for (Set<String> names : List.of(
-				Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, STATE, DATA_SOURCES, DELIVERY,
-						"core", "leader", "once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4),
-				LIBRARIES, ENTRANCES)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, HTTP,
+				STATE, DATA_SOURCES, DELIVERY, "core", "leader", "once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK,
+				AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -421,12 +422,13 @@ class ArchitectureTests {
 		layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
 		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
 		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root");
-		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root");
+		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root", "internal");
 		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
 		layers = layers.whereLayer(DELIVERY).mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
 		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, DELIVERY, "root", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
-		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing");
+		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing", "internal");
+		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", "internal");
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
 		for (String library : LIBRARIES) {
@@ -465,6 +467,9 @@ class ArchitectureTests {
 			}
 			if (entrance.equals("annotation")) {
 				below.addAll(List.of(SUBMISSION, KEYS));
+			}
+			if (entrance.equals("web")) {
+				below.add(HTTP);
 			}
 			if (Set.of("annotation", KAFKA, RABBIT, JMS).contains(entrance)) {
 				below.add(DELIVERY);

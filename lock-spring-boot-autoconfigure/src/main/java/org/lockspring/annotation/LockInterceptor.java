@@ -106,9 +106,9 @@ final class LockInterceptor implements MethodInterceptor {
 		}
 		PlannedSubmission submission = method.submission();
 		if (submission != null) {
-			return submission.run(this.beans.operations(), method.root(invocation),
+			return SubmittedCall.run(submission, this.beans.operations(), method.root(invocation),
 					method.completion() == LockedMethod.Completion.FUTURE,
-					(lease) -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
+					() -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
 		}
 		if (!method.senderLocks().isEmpty()) {
 			return receive(method, invocation);

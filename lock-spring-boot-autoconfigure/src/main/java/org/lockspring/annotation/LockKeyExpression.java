@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -83,6 +84,16 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 	 */
 	static LockKeyExpression parse(String text, String method, Method declaring, Reporter reporter,
 			ConfigurableBeanFactory beans) {
+		return parse(text, method, declaring, beans, (node) -> strict(node, new EmptyParts(method + " key", reporter)));
+	}
+
+	/** Parse an expression whose {@linkplain KeyValue value} may have empty parts. */
+	static LockKeyExpression parseValue(String text, String method, Method declaring, ConfigurableBeanFactory beans) {
+		return parse(text, method, declaring, beans, UnaryOperator.identity());
+	}
+
+	private static LockKeyExpression parse(String text, String method, Method declaring, ConfigurableBeanFactory beans,
+			UnaryOperator<SpelNodeImpl> rules) {
 		String subject = method + " key";
 		if (!StringUtils.hasText(text)) {
 			throw new InvalidLockDefinitionException(subject, "there is no key",
@@ -98,7 +109,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 			LockKeyCheck check = new LockKeyCheck(text, subject, declaring, parameterNames.getParameterNames(declaring),
 					beans);
 			check.checkKey(node);
-			return new LockKeyExpression(text, method, declaring, strict(node, new EmptyParts(subject, reporter)),
+			return new LockKeyExpression(text, method, declaring, rules.apply(node),
 					check.usesBeans() ? new BeanFactoryResolver(beans) : null);
 		}
 		catch (ParseException | IllegalStateException ex) {
@@ -172,14 +183,8 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		if (this.expression == null) {
 			return List.of(this.text);
 		}
-		MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(call, this.declaring, call.args(),
-				parameterNames);
-		shared.applyDelegatesTo(context);
-		if (this.beans != null) {
-			context.setBeanResolver(this.beans);
-		}
 		try {
-			return keys(this.expression.getValue(new ExpressionState(context)));
+			return keys(this.expression.getValue(state(call)));
 		}
 		catch (InvalidLockDefinitionException ex) {
 			throw ex; // an empty part, with lock.on-mistake=fail
@@ -193,6 +198,16 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 					: ex.getClass().getSimpleName();
 			throw failure("could not be evaluated: " + reason, ex);
 		}
+	}
+
+	ExpressionState state(Root call) {
+		MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(call, this.declaring, call.args(),
+				parameterNames);
+		shared.applyDelegatesTo(context);
+		if (this.beans != null) {
+			context.setBeanResolver(this.beans);
+		}
+		return new ExpressionState(context);
 	}
 
 	/** Return this key as plain text if it is only a text in quotes. */
@@ -229,7 +244,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		return new LockKeyException("Lock key \"%s\" of %s %s".formatted(this.text, this.method, problem), cause);
 	}
 
-	private static List<String> keys(@Nullable Object value) {
+	static List<String> keys(@Nullable Object value) {
 		if (ObjectUtils.isArray(value)) {
 			return keys(Arrays.asList(ObjectUtils.toObjectArray(value)));
 		}
@@ -250,7 +265,7 @@ record LockKeyExpression(String text, String method, Method declaring, @Nullable
 		return text;
 	}
 
-	private static String text(@Nullable Object value, String subject) {
+	static String text(@Nullable Object value, String subject) {
 		if (value instanceof Collection<?> || value instanceof Map<?, ?> || value instanceof Optional<?>
 				|| ObjectUtils.isArray(value)) {
 			throw new LockKeyException(

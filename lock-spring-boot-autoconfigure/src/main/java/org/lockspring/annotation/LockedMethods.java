@@ -20,8 +20,8 @@ import org.lockspring.internal.SoleTransaction;
 import org.lockspring.internal.Submissions;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.internal.submission.Submission;
-import org.lockspring.internal.submission.UnknownSenders;
+import org.lockspring.internal.submission.GuardedMethod;
+import org.lockspring.internal.submission.SubmissionRules;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
@@ -32,6 +32,7 @@ import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Prepares the locks of each method once, from its annotations and the properties.
@@ -151,13 +152,13 @@ final class LockedMethods {
 		}
 		RejectDuplicates annotation = (RejectDuplicates) Objects.requireNonNull(declaration.getMetaSource())
 			.synthesize();
-		if (annotation.key().isEmpty() && Submission.takesStream(method)) {
-			throw new InvalidLockDefinitionException(subject,
-					"@RejectDuplicates cannot compare a stream without using it up",
-					"Take the content as a parameter, or set 'key' to what identifies a submission");
-		}
+		SubmissionRules rules = this.beanFactory.getBeanProvider(SubmissionRules.class)
+			.getIfAvailable(SubmissionRules::new);
 		String caller = LockedMethod.name(method, type);
 		String message = resolve(subject + " busyMessage", annotation.busyMessage());
+		if (message.isBlank() || message.equals(SubmissionLocks.MESSAGE)) {
+			message = Objects.requireNonNullElse(rules.busyMessage(), message);
+		}
 		LockRequest plain = LockRequest.of(Submissions.name(caller))
 			.withName(Submissions.name(caller))
 			.withCaller(caller)
@@ -170,14 +171,24 @@ final class LockedMethods {
 			request = settings.complete(
 					(request.minHold().compareTo(settings.ttl()) > 0) ? request.withTtl(request.minHold()) : request);
 		}
+		GuardedMethod guarded = new GuardedMethod(method, type, request.minHold(), rules,
+				(names) -> this.reporter.suspect(Risk.UNKNOWN_SUBMITTER, subject,
+						"two requests were equal but for " + names + ", and counted as those of different users. If "
+								+ "such a value changes with each click, duplicates get through",
+						"If it does, add its name to lock.duplicates.ignored-headers, ignored-cookies or "
+								+ "ignored-parameters. If it names the user, set 'user' in @RejectDuplicates"));
+		if (annotation.key().isEmpty() && guarded.takesStream()) {
+			throw new InvalidLockDefinitionException(subject,
+					"@RejectDuplicates cannot compare a stream without using it up",
+					"Take the content as a parameter, or set 'key' to what identifies a submission");
+		}
 		Method declaring = LockDeclarations.declaring(declaration, method, type);
 		return new PlannedSubmission(request,
 				annotation.user().isEmpty() ? null : key(annotation.user(), declaration, declaring, subject),
-				annotation.key().isEmpty() ? null : key(annotation.key(), declaration, declaring, subject),
-				new UnknownSenders(request.minHold(), (name) -> this.reporter.suspect(Risk.UNKNOWN_SUBMITTER, subject,
-						"two requests without a principal were equal but for '" + name + "', and counted as those "
-								+ "of different users. If that value changes with each click, duplicates get through",
-						"Set 'user' in @RejectDuplicates to what identifies a caller")));
+				annotation.key().isEmpty() ? null : key(annotation.key(), declaration, declaring, subject), guarded,
+				SingletonSupplier
+					.of(() -> this.beanFactory.getBeanProvider(SubmissionFailurePredicate.class).stream().toList()),
+				subject, this.reporter);
 	}
 
 	private LockKeyExpression key(String declared, MergedAnnotation<DistributedLock> declaration, Method declaring,
@@ -186,8 +197,10 @@ final class LockedMethods {
 		ConstantKeyCheck check = new ConstantKeyCheck(subject + " key", declaring,
 				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.reporter);
 		check.checkPlaceholders(declared);
-		LockKeyExpression key = LockKeyExpression.parse(resolve(subject + " key", declared), subject, declaring,
-				this.reporter, this.beanFactory);
+		String text = resolve(subject + " key", declared);
+		LockKeyExpression key = LockDeclarations.rejectsDuplicates(declaration)
+				? LockKeyExpression.parseValue(text, subject, declaring, this.beanFactory)
+				: LockKeyExpression.parse(text, subject, declaring, this.reporter, this.beanFactory);
 		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);
 		return election ? key.unquoted() : key;
 	}

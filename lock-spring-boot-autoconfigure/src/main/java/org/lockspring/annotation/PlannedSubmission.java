@@ -1,79 +1,107 @@
 package org.lockspring.annotation;
 
-import java.util.concurrent.CompletionStage;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockKeyException;
-import org.lockspring.LockLease;
-import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LockCallback;
-import org.lockspring.core.LockOperations;
-import org.lockspring.internal.UsedLease;
+import org.lockspring.internal.keys.SubmissionLabels;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.submission.GuardedMethod;
+import org.lockspring.internal.submission.Identity;
+import org.lockspring.internal.submission.Stated;
 import org.lockspring.internal.submission.Submission;
-import org.lockspring.internal.submission.UnknownSenders;
+
+import org.springframework.expression.spel.SpelEvaluationException;
+import org.springframework.expression.spel.SpelMessage;
 
 /**
- * The lock of {@link RejectDuplicates}. It surrounds the other locks of its method, and
- * is kept for its {@code minHold} only after a success.
+ * The locks of {@link RejectDuplicates}, which surround the other locks of their method.
+ * The guard never fails a request: what it cannot compare runs, and is reported.
  *
  * @param request the complete request, whose key lacks the digest
  * @param user {@code null} to find the user in the request
- * @param content {@code null} to compare the arguments
+ * @param content {@code null} to compare the content of the request
+ * @param failures the application's verdicts on results
+ * @param subject the method in reports
  */
 record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, @Nullable LockKeyExpression content,
-		UnknownSenders senders) {
+		GuardedMethod method, Supplier<List<SubmissionFailurePredicate>> failures, String subject, Reporter reporter) {
 
-	/** Run the rest of a call, unless it is a duplicate. */
-	@SuppressWarnings("NullAway") // it does not see that a callback may return null
-	@Nullable Object run(LockOperations operations, LockKeyExpression.Root call, boolean future,
-			LockCallback<@Nullable Object, Throwable> rest) throws Throwable {
-		Submission submission;
-		LockRequest lock;
+	/** Return the value of {@code key}; {@code null} if there is none. */
+	@Nullable Stated key(LockKeyExpression.Root call) {
+		return evaluate("key", this.content, call, Stated::key);
+	}
+
+	/** Return the locks of a call; {@code null} if it cannot be compared. */
+	@Nullable SubmissionLocks locks(Submission submission, LockKeyExpression.Root call, @Nullable Stated key) {
+		Identity identity;
 		try {
-			submission = Submission.current(call.method(), call.args());
-			lock = lock(submission, call);
+			identity = submission.identify(evaluate("user", this.user, call, Stated::user), key);
 		}
-		catch (LockKeyException ex) {
-			throw unidentified(ex);
+		catch (RuntimeException ex) {
+			report("a request ran without a check for duplicates: " + reason(ex),
+					"Set 'key' to what identifies a submission");
+			return null;
 		}
-		LockCallback<@Nullable Object, Throwable> work = (lease) -> {
-			try {
-				Object result = rest.doWithLock(lease);
-				if (future) {
-					return Stages.of(result)
-						.whenComplete((value, failure) -> end(lease, failure, submission.hasFailed(value)));
-				}
-				end(lease, null, submission.hasFailed(result) || submission.hasSentError());
-				return result;
-			}
-			catch (Throwable ex) {
-				end(lease, ex, true);
-				throw ex;
-			}
-		};
-		return future ? operations.executeAsync(lock, (lease) -> (CompletionStage<?>) work.doWithLock(lease))
-				: operations.execute(lock, work);
+		String arguments = identity.arguments();
+		return new SubmissionLocks(request(identity.sent()),
+				(arguments != null) ? SubmissionLabels.labeled(request(arguments), identity.label()) : null,
+				(result) -> submission.hasFailed(result, this::isFailure), submission::hasSentError);
 	}
 
-	LockRequest lock(Submission submission, LockKeyExpression.Root call) {
-		return this.request
-			.withKey(this.request.key() + ":" + submission.digest((this.user != null) ? this.user.keys(call) : null,
-					(this.content != null) ? this.content.keys(call) : null, this.senders));
-	}
-
-	LockKeyException unidentified(LockKeyException ex) {
+	LockKeyException outsideOfRequest(LockKeyException ex) {
 		return new LockKeyException("@RejectDuplicates of %s cannot identify the request: %s"
 			.formatted(this.request.caller(), ex.getMessage()), ex.getCause());
 	}
 
-	/** A call whose outcome is unknown may have committed, so it counts as a success. */
-	static void end(LockLease lease, @Nullable Throwable failure, boolean failed) {
-		boolean unknown = failure instanceof LockOutcomeUnknownException
-				|| (failure != null && failure.getCause() instanceof LockOutcomeUnknownException);
-		if ((failed || failure != null) && !unknown && lease instanceof UsedLease used) {
-			used.withdrawUse();
+	private LockRequest request(String digest) {
+		return this.request.withKey(this.request.key() + ":" + digest);
+	}
+
+	private @Nullable Stated evaluate(String attribute, @Nullable LockKeyExpression expression,
+			LockKeyExpression.Root call, BiFunction<@Nullable Object, @Nullable List<String>, Stated> describe) {
+		if (expression == null) {
+			return null;
 		}
+		try {
+			KeyValue value = KeyValue.of(expression, call);
+			return describe.apply(value.value(), value.texts());
+		}
+		catch (RuntimeException ex) {
+			if (!(ex instanceof SpelEvaluationException spel
+					&& (spel.getMessageCode() == SpelMessage.PROPERTY_OR_FIELD_NOT_READABLE_ON_NULL
+							|| spel.getMessageCode() == SpelMessage.METHOD_CALL_ON_NULL_OBJECT_NOT_ALLOWED))) {
+				report("'%s' has no value in a call, so the request itself was compared: %s".formatted(attribute,
+						reason(ex)), "Let \"%s\" return simple values for every request".formatted(expression.text()));
+			}
+			return describe.apply(null, null);
+		}
+	}
+
+	private boolean isFailure(Object result) {
+		try {
+			return this.failures.get().stream().anyMatch((failure) -> failure.isFailure(result));
+		}
+		catch (RuntimeException ex) {
+			report("a SubmissionFailurePredicate has failed, so a result counted as a success: " + reason(ex),
+					"Let it accept the results of all guarded methods");
+			return false;
+		}
+	}
+
+	private void report(String problem, String remedy) {
+		this.reporter.suspect(Risk.UNCHECKED_SUBMISSION, this.subject, problem, remedy);
+	}
+
+	/** The messages of other exceptions may contain values. */
+	private static String reason(RuntimeException ex) {
+		return (ex instanceof LockKeyException) ? String.valueOf(ex.getMessage())
+				: (ex instanceof SpelEvaluationException spel) ? spel.getMessageCode().name()
+						: ex.getClass().getSimpleName();
 	}
 
 }

@@ -8,14 +8,12 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
-import org.lockspring.LockKeyException;
 import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveRetriedCall;
 import org.lockspring.core.ReactiveSenderLocks;
-import org.lockspring.internal.submission.ReactiveSubmissions;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
@@ -63,21 +61,9 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 						return lock.get().doOnComplete(check);
 					}));
 		PlannedSubmission submission = method.submission();
-		Flux<Object> call = (submission == null) ? locked : submit(submission, method.root(invocation), locked);
+		Flux<Object> call = (submission == null) ? locked
+				: ReactiveSubmittedCall.run(submission, this.template, method.root(invocation), locked);
 		return adapter.fromPublisher(adapter.isMultiValue() ? call : call.singleOrEmpty());
-	}
-
-	/** A cancelled call may have committed, so it counts as a success. */
-	private Flux<Object> submit(PlannedSubmission planned, LockKeyExpression.Root call, Flux<Object> rest) {
-		return ReactiveSubmissions.of(call.method(), call.args(), planned.content() == null)
-			.map((submission) -> this.template.executeMany(planned.lock(submission, call), (lease) -> {
-				AtomicBoolean failed = new AtomicBoolean(submission.hasFailed(null));
-				return rest.doOnNext((value) -> failed.compareAndSet(false, submission.hasFailed(value)))
-					.doOnComplete(() -> PlannedSubmission.end(lease, null, failed.get() || submission.hasSentError()))
-					.doOnError((ex) -> PlannedSubmission.end(lease, ex, true));
-			}))
-			.onErrorMap(LockKeyException.class, planned::unidentified)
-			.flatMapMany(Function.identity());
 	}
 
 	private static ReactiveAdapter adapter(LockedMethod method) {

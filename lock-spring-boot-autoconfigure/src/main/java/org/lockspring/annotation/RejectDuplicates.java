@@ -15,11 +15,19 @@ import org.springframework.core.annotation.AliasFor;
  * after} it, the method does not run: the call fails with a
  * {@link org.lockspring.LockNotAcquiredException}, which is answered with status 409.
  * After a failure, the user can send the request again at once. A failure is an
- * exception, a response with an error status, or a binding error.
+ * exception, a response with an error status, a binding error, or a result that a
+ * {@link SubmissionFailurePredicate} names.
  * <p>
- * Two requests are equal if their user, HTTP method, path and arguments are. The store
- * and the log only see a SHA-256 digest of them. An argument that cannot be compared
- * causes a {@link org.lockspring.LockKeyException}, or stops the application at startup.
+ * Two requests are equal if all that the client has sent is, except for what is known to
+ * change with each click, such as tracing headers. The store and the log only see SHA-256
+ * digests. A request that cannot be compared runs, and is reported; a call outside of a
+ * request causes a {@link org.lockspring.LockKeyException}.
+ * <p>
+ * If the client of a reactive method disconnects, the method is cancelled at once only if
+ * its R2DBC transaction is then rolled back. Otherwise it goes on to its first value, at
+ * most until {@link #within} has passed.
+ * <p>
+ * It can be a meta-annotation, whose attributes are overridden with {@link AliasFor}.
  * <p>
  * This is a lock in {@link org.lockspring.LockMode#EFFICIENCY}, so a store that loses its
  * data lets a duplicate through. Work that must never be committed twice needs
@@ -31,7 +39,7 @@ import org.springframework.core.annotation.AliasFor;
 @Documented
 @Reflective(LockedMethodHints.class)
 @Retention(RetentionPolicy.RUNTIME)
-@Target(ElementType.METHOD)
+@Target({ ElementType.METHOD, ElementType.ANNOTATION_TYPE })
 public @interface RejectDuplicates {
 
 	/**
@@ -42,26 +50,29 @@ public @interface RejectDuplicates {
 	String within() default "5s";
 
 	/**
-	 * The value that is compared in place of the arguments, for example
-	 * {@code #order.cartId}. The user, the HTTP method and the path still count.
+	 * The value that is compared in place of the content, for example
+	 * {@code #order.cartId}. The user, the HTTP method and the path still count. A list
+	 * keeps its order, repetitions and nulls. If the whole value is null or empty, the
+	 * content is compared.
 	 * @return an expression in the format of {@link DistributedLock#key()}
 	 */
 	@AliasFor(annotation = DistributedLock.class, attribute = "key")
 	String key() default "";
 
 	/**
-	 * The user, for example {@code @users.currentId()}. By default, it is the request's
-	 * principal. Callers without one are told apart by their session and credential
-	 * headers, or else by their address and their other headers and cookies.
+	 * The user, for example {@code @users.currentId()}. By default, and if a part of the
+	 * value is null or empty, the principal, the address, the headers and the cookies of
+	 * the request count.
 	 * @return an expression in the format of {@link DistributedLock#key()}
 	 */
 	String user() default "";
 
 	/**
-	 * The detail of the response, as {@link DistributedLock#busyMessage()}.
+	 * The detail of the response, as {@link DistributedLock#busyMessage()}. The property
+	 * {@code lock.duplicates.busy-message} replaces the default.
 	 * @return a message code or a text
 	 */
 	@AliasFor(annotation = DistributedLock.class, attribute = "busyMessage")
-	String busyMessage() default "This request has already been submitted.";
+	String busyMessage() default SubmissionLocks.MESSAGE;
 
 }

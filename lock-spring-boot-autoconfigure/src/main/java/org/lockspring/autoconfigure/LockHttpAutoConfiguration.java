@@ -52,7 +52,7 @@ import org.springframework.web.servlet.DispatcherServlet;
 				"org.springframework.boot.autoconfigure.web.client.RestClientAutoConfiguration" })
 @ConditionalOnBean(LockSettings.class)
 @EnableConfigurationProperties(LockProperties.class)
-@Import({ SenderGuardConfiguration.class, TokenSendingConfiguration.class })
+@Import({ SenderGuardConfiguration.class, SubmissionConfiguration.class, TokenSendingConfiguration.class })
 public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean

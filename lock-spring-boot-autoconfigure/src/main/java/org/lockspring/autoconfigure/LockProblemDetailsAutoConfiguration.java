@@ -2,6 +2,8 @@ package org.lockspring.autoconfigure;
 
 import java.util.List;
 
+import org.lockspring.internal.http.BusyResponseResolver;
+import org.lockspring.internal.http.ReactiveBusyResponses;
 import org.lockspring.web.LockExceptionResolver;
 import org.lockspring.web.ReactiveLockExceptionHandler;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -56,6 +58,23 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 				ObjectProvider<HandlerExceptionResolver> resolvers) {
 			return new LockExceptionResolver(resolvers::orderedStream,
 					hasBean(beanFactory, ResponseEntityExceptionHandler.class));
+		}
+
+		@Bean
+		BusyResponseResolver distributedLockBusyResponseResolver(ObjectProvider<HandlerExceptionResolver> resolvers) {
+			return new BusyResponseResolver(resolvers::orderedStream);
+		}
+
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass({ Mono.class, WebExceptionHandler.class })
+	@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+	static class WebFluxHandlers implements AopInfrastructureBean {
+
+		@Bean
+		ReactiveBusyResponses distributedLockReactiveBusyResponses() {
+			return new ReactiveBusyResponses();
 		}
 
 	}

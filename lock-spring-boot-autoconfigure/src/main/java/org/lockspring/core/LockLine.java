@@ -27,6 +27,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockLine.Effect.Acquire;
 import org.lockspring.core.LockLine.Effect.Renew;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.keys.SubmissionLabels;
 
 /**
  * Everything that one process knows about one lock: the callers that wait for it, the
@@ -351,8 +352,10 @@ class LockLine {
 		int tokens = (this.rules.batches() && this.queue.size() > 1)
 				? TokenBatch.size(this.queue.stream().map(Caller::request), caller.ttl(), this.rules.limits()) : 1;
 		Duration ttl = (tokens > 1) ? TokenBatch.entryTtl(caller.ttl(), this.rules.limits()) : caller.ttl();
-		this.asked = new Acquire(caller, new LockAttempt(this.name, this.rules.owners().get(), request.mode(), ttl,
-				request.description(), request.shared(), tokens), replaced);
+		String owner = SubmissionLabels.owner(request, this.rules.owners().get());
+		this.asked = new Acquire(caller,
+				new LockAttempt(this.name, owner, request.mode(), ttl, request.description(), request.shared(), tokens),
+				replaced);
 		this.effects.add(this.asked);
 	}
 

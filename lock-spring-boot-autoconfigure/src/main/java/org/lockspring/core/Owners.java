@@ -1,7 +1,5 @@
 package org.lockspring.core;
 
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -14,6 +12,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.HostName;
 
 /**
  * Creates the owners of entries. An owner is unique, and also tells whoever reads the
@@ -78,19 +77,8 @@ final class Owners implements Supplier<String> {
 
 	/** Return the name of an instance that has none, in printable ASCII. */
 	static String instance(String application) {
-		return "%.100s@%.60s (pid %d)".formatted(application, host(), ProcessHandle.current().pid())
+		return "%.100s@%.60s (pid %d)".formatted(application, HostName.get(), ProcessHandle.current().pid())
 			.replaceAll("[^ -~]", "?");
-	}
-
-	private static String host() {
-		// Containers set the variable, and a look-up can take seconds
-		String host = System.getenv("HOSTNAME");
-		try {
-			return (host != null) ? host : InetAddress.getLocalHost().getHostName();
-		}
-		catch (UnknownHostException ex) {
-			return "unknown-host";
-		}
 	}
 
 	/** Formatting the time takes longer than the rest, so it happens once a second. */

@@ -9,6 +9,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.RefusalTranslator;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import reactor.core.publisher.Flux;
@@ -149,7 +150,10 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 			ReactiveLeases outer = ReactiveLeases.of(context);
 			return ReactiveHold.currentTransaction(sections)
 				.flatMapMany((transaction) -> new ReactiveHold(sections, request, outer, transaction.orElse(null))
-					.run(chain));
+					.run(chain))
+				.onErrorMap(LockNotAcquiredException.class,
+						context.<RefusalTranslator>getOrEmpty(RefusalTranslator.class)
+							.orElse(RefusalTranslator.NONE)::translate);
 		});
 	}
 

@@ -11,4 +11,9 @@ public final class Submissions {
 		return "submission:" + caller;
 	}
 
+	/** Return whether a lock request is one of the two of a submission. */
+	public static boolean isSubmission(String name, String caller) {
+		return name.startsWith(name(caller));
+	}
+
 }

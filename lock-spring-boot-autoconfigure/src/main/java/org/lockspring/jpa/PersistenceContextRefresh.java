@@ -263,7 +263,7 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 		// A method that only rejects duplicates does not expect its entities to be
 		// protected
 		boolean submission = lease instanceof ManagedLease managed
-				&& managed.request().name().equals(Submissions.name(managed.request().caller()));
+				&& Submissions.isSubmission(managed.request().name(), managed.request().caller());
 		return new ManagedEntities(session,
 				new EntityReports(lease.key(), lease.mode(), submission ? null : this.reporter));
 	}

@@ -6,7 +6,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
@@ -15,6 +17,7 @@ import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.WatchedCommits;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
@@ -92,7 +95,8 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		// The database may answer on a thread that has no lease
 		return ReactiveLockTemplate.currentLeases().flatMap((leases) -> {
 			AtomicBoolean settled = new AtomicBoolean();
-			return super.doBegin(current, transaction, definition)
+			return watch(definition.isReadOnly(), WatchedCommits::begin)
+				.then(super.doBegin(current, transaction, definition))
 				.then(Mono.defer(() -> fence(current, transaction, definition, leases)))
 				.doOnTerminate(() -> settled.set(true))
 				.doOnCancel(() -> {
@@ -131,8 +135,11 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		FencedTransaction fenced = find(current, status.getTransaction());
 		Mono<Void> commit = Mono.defer(() -> super.doCommit(current, status));
 		return (fenced == null) ? commit
-				: fenced.complete()
-					.then(fenced.claims().check())
+				: fenced.complete().then(fenced.claims().check()).then(watch(status.isReadOnly(), (commits) -> {
+					if (!commits.commit()) {
+						throw new CancellationException("The request was cancelled, and may be sent again");
+					}
+				}))
 					.onErrorMap(R2dbcException.class, (ex) -> translateException("R2DBC commit", ex))
 					// Whatever the caller does with the exception, nothing may be
 					// committed
@@ -146,7 +153,9 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		FencedTransaction fenced = find(current, status.getTransaction());
 		Mono<Void> rollback = Mono.defer(() -> super.doRollback(current, status));
 		if (fenced != null) {
-			return fenced.complete().then(rollback).then(fenced.claims().rolledBack());
+			return watch(status.isReadOnly(), WatchedCommits::rollBack).then(fenced.complete())
+				.then(rollback)
+				.then(fenced.claims().rolledBack());
 		}
 		TransactionClaims claims = this.savepoints.get(status.getTransaction());
 		return (claims != null) ? claims.rollBackToSavepoint(rollback) : rollback;
@@ -161,6 +170,14 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		}
 		TransactionClaims claims = this.savepoints.get(transaction);
 		return (claims != null) ? claims.releaseSavepoint(cleanup) : cleanup;
+	}
+
+	/** Tell a call with {@code @RejectDuplicates} about a transaction that writes. */
+	private static Mono<Void> watch(boolean readOnly, Consumer<WatchedCommits> event) {
+		return readOnly ? Mono.empty() : Mono.deferContextual((context) -> {
+			context.<WatchedCommits>getOrEmpty(WatchedCommits.class).ifPresent(event);
+			return Mono.empty();
+		});
 	}
 
 	/** Return {@code null} for a savepoint. */

@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.http.BusyResponseResolver;
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.context.MessageSource;
 import org.springframework.core.Ordered;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.ProblemDetail;
@@ -21,7 +21,6 @@ import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.handler.HandlerExceptionResolverComposite;
 import org.springframework.web.servlet.mvc.method.annotation.ExceptionHandlerExceptionResolver;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
-import org.springframework.web.servlet.support.RequestContextUtils;
 
 /**
  * Answers a request that a lock has refused with a problem detail, in Spring MVC. It is
@@ -66,7 +65,8 @@ public final class LockExceptionResolver implements HandlerExceptionResolver, Or
 	@Override
 	public @Nullable ModelAndView resolveException(HttpServletRequest request, HttpServletResponse response,
 			@Nullable Object handler, Exception ex) {
-		ProblemDetail problem = LockProblems.of(ex, this.problemDetails, (code) -> translate(code, request));
+		ProblemDetail problem = LockProblems.of(ex, this.problemDetails,
+				(code) -> BusyResponseResolver.translate(code, request));
 		if (problem == null || response.isCommitted()) {
 			return null;
 		}
@@ -82,12 +82,6 @@ public final class LockExceptionResolver implements HandlerExceptionResolver, Or
 			}
 		}
 		return null;
-	}
-
-	private static @Nullable String translate(String code, HttpServletRequest request) {
-		MessageSource messages = RequestContextUtils.findWebApplicationContext(request);
-		return (messages != null) ? messages.getMessage(code, null, null, RequestContextUtils.getLocale(request))
-				: null;
 	}
 
 	/** Spring's other resolvers would send the status without a problem detail. */

@@ -11,6 +11,7 @@ import org.lockspring.RetryableLockFailures;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.http.BusyResponseException;
 
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
@@ -22,8 +23,6 @@ import org.springframework.http.ProblemDetail;
 final class LockProblems {
 
 	private static final Log logger = LogFactory.getLog(LockProblems.class);
-
-	private static final String BUSY = "Resource busy";
 
 	private LockProblems() {
 	}
@@ -38,13 +37,13 @@ final class LockProblems {
 		RuntimeException refusal = RetryableLockFailures.findRefusal(failure);
 		String message = (refusal instanceof LockNotAcquiredException busy) ? busy.getBusyMessage() : null;
 		if (message != null) {
-			return problem(HttpStatus.CONFLICT, BUSY, Objects.requireNonNullElse(messages.apply(message), message));
+			return BusyResponseException.problem(Objects.requireNonNullElse(messages.apply(message), message));
 		}
 		if (refusal == null || !enabled) {
 			return null;
 		}
 		if (refusal instanceof LockNotAcquiredException) {
-			return problem(HttpStatus.CONFLICT, BUSY, "Another operation is using the resource.");
+			return BusyResponseException.problem("Another operation is using the resource.");
 		}
 		if (refusal instanceof WorkAlreadyDoneException) {
 			return problem(HttpStatus.CONFLICT, "Already done", "The operation has already run, or is not due.");

@@ -2,12 +2,9 @@ package org.lockspring.web;
 
 import java.net.URI;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.context.MessageSource;
 import org.springframework.core.Ordered;
 import org.springframework.core.ResolvableType;
 import org.springframework.http.MediaType;
@@ -16,7 +13,7 @@ import org.springframework.http.codec.HttpMessageWriter;
 import org.springframework.http.server.reactive.ServerHttpResponse;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebExceptionHandler;
-import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.http.ReactiveBusyResponses;
 import reactor.core.publisher.Mono;
 
 /**
@@ -71,7 +68,7 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 	public Mono<Void> handle(ServerWebExchange exchange, Throwable ex) {
 		ServerHttpResponse response = exchange.getResponse();
 		ProblemDetail problem = this.writers.isEmpty() ? null
-				: LockProblems.of(ex, this.problemDetails, (code) -> translate(code, exchange));
+				: LockProblems.of(ex, this.problemDetails, (code) -> ReactiveBusyResponses.translate(code, exchange));
 		if (problem == null || response.isCommitted()) {
 			return Mono.error(ex);
 		}
@@ -83,12 +80,6 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 		response.getHeaders().clearContentHeaders();
 		return ((HttpMessageWriter<ProblemDetail>) this.writers.get(0)).write(Mono.just(problem), PROBLEM,
 				MediaType.APPLICATION_PROBLEM_JSON, response, Map.of());
-	}
-
-	private static @Nullable String translate(String code, ServerWebExchange exchange) {
-		MessageSource messages = exchange.getApplicationContext();
-		Locale locale = Objects.requireNonNullElse(exchange.getLocaleContext().getLocale(), Locale.getDefault());
-		return (messages != null) ? messages.getMessage(code, null, null, locale) : null;
 	}
 
 }

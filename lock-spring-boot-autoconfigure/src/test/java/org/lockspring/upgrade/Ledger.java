@@ -4,11 +4,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 import org.lockspring.LockMode;
 import org.lockspring.testing.TestJvm;
+import org.springframework.http.MediaType;
 import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.client.RestClient;
@@ -62,6 +65,20 @@ final class Ledger implements AutoCloseable {
 			.get()
 			.uri("/submit?order={o}", order)
 			.header("Authorization", "Bearer ann")
+			.retrieve()
+			.body(String.class);
+	}
+
+	/** Post an order from a browser behind a proxy. */
+	String submit(String path, String order, Map<String, String> headers) {
+		return this.client.get().post().uri(path).headers((sent) -> {
+			sent.set("Cookie", "JSESSIONID=1; theme=dark; _ga=" + UUID.randomUUID());
+			sent.set("X-Forwarded-For", "192.0.2.1");
+			sent.set("Accept-Language", "de");
+			headers.forEach(sent::set);
+		})
+			.contentType(MediaType.APPLICATION_JSON)
+			.body("{\"id\": \"%s\", \"lines\": [1, 2]}".formatted(order))
 			.retrieve()
 			.body(String.class);
 	}

@@ -3,9 +3,11 @@ package org.lockspring.upgrade;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
@@ -224,6 +226,23 @@ class RollingUpgradeTests {
 		assertThat(List.of(old.submit("first"), current.submit("second"))).containsOnly("accepted");
 		assertThat(List.of(current.submit("first"), old.submit("second")))
 			.allMatch((response) -> response.contains("LockNotAcquiredException"));
+		assertSubmissions(old, current, "from-old");
+		assertSubmissions(current, old, "from-current");
+		// The old instance takes these two for one user
+		assertThat(Stream.of("1", "2")
+			.map((member) -> current.submit("/submit/body", "vote", Map.of("Login", "gateway", "X-Member", member))))
+			.containsOnly("accepted");
+	}
+
+	private static void assertSubmissions(Ledger first, Ledger second, String order) {
+		for (String login : List.of("Login", "Authorization", "satoken")) {
+			for (String path : List.of("/submit/body", "/submit/list")) {
+				Map<String, String> user = Map.of(login, "ann");
+				assertThat(first.submit(path, order + login, user)).isEqualTo("accepted");
+				assertThat(second.submit(path, order + login, user)).as("%s %s %s", order, login, path)
+					.contains("LockNotAcquiredException");
+			}
+		}
 	}
 
 	private static long exclude(Ledger holder, Ledger other, String key, LockMode mode) {

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.lockspring.LockKeyException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.LockMistakes;
@@ -106,7 +105,7 @@ abstract class DuplicatesContract {
 		assertThat(send(1, post("/orders", JSON, ORDER.replace("\"a\", \"b\"", "\"b\", \"a\""))).body())
 			.contains("This request has already been submitted.")
 			.doesNotContain("submission:");
-		assertThat(this.store.findAll("", 100)).hasSize(11)
+		assertThat(this.store.findAll("", 100)).hasSize(22)
 			.extracting(StoredLock::name)
 			.allMatch((name) -> name.matches("application:\\{submission:[\\w.]+#\\w+:[0-9a-f]{64}}"));
 		assertThat(log.getAll().lines()).anyMatch((line) -> line.contains("submission:"))
@@ -191,10 +190,8 @@ abstract class DuplicatesContract {
 	}
 
 	@Test
-	void bodyThatOnlyTheMethodReadsIsRefused() {
-		assertThat(send(0, post("/form", "text/plain", "secret")).body()).contains("#form", "argument 1", "Set 'key'")
-			.doesNotContain("secret");
-		assertThat(this.store.findAll("", 1)).isEmpty();
+	void bodyThatNobodyReadsIsCompared() {
+		assertDifferent(post("/form", JSON, "{}"), post("/form", JSON, "[]"));
 	}
 
 	/** Each request is new to one instance, and then a duplicate for the other. */
@@ -277,11 +274,6 @@ abstract class DuplicatesContract {
 
 	@RestControllerAdvice
 	static class Refusals {
-
-		@ExceptionHandler
-		ResponseEntity<String> uncomparable(LockKeyException ex) {
-			return ResponseEntity.internalServerError().body(ex.getMessage());
-		}
 
 		@ExceptionHandler(LockOutcomeUnknownException.class)
 		ResponseEntity<Void> unknown() {

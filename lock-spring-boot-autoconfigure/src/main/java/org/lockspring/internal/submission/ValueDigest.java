@@ -44,20 +44,42 @@ final class ValueDigest {
 	private static final int MAX_DEPTH = 200;
 
 	/** The paths through objects that refer to each other are too many to follow. */
-	private static final int MAX_VALUES = 2_000_000;
+	static final int LARGE = 2_000_000;
+
+	/** As many values as a few milliseconds suffice for. */
+	static final int SMALL = 20_000;
+
+	private static final ClassValue<List<Field>> contentFields = new ClassValue<>() {
+
+		@Override
+		protected List<Field> computeValue(Class<?> type) {
+			List<Field> fields = new ArrayList<>();
+			ReflectionUtils.doWithFields(type, fields::add, ValueDigest::hasContent);
+			fields.sort(Comparator.comparing(Field::toString));
+			return fields;
+		}
+
+	};
 
 	private final UnaryOperator<Object> substitutes;
 
 	private final List<Object> path = new ArrayList<>();
 
-	private int values;
+	private int allowance;
 
 	/**
 	 * Create a digest for one call.
 	 * @param substitutes returns what stands for an object, usually the object itself
+	 * @param allowance how many values it may consist of
 	 */
-	ValueDigest(UnaryOperator<Object> substitutes) {
+	ValueDigest(UnaryOperator<Object> substitutes, int allowance) {
 		this.substitutes = substitutes;
+		this.allowance = allowance;
+	}
+
+	/** Return the digest of a list of values that need no substitutes. */
+	static String ofAll(@Nullable Object... values) {
+		return new ValueDigest(UnaryOperator.identity(), LARGE).of(values);
 	}
 
 	/**
@@ -69,7 +91,7 @@ final class ValueDigest {
 		if (value == null) {
 			return "null";
 		}
-		if (++this.values > MAX_VALUES || this.path.size() > MAX_DEPTH) {
+		if (--this.allowance < 0 || this.path.size() > MAX_DEPTH) {
 			throw new LockKeyException("it is too large or nested too deeply");
 		}
 		for (int i = 0; i < this.path.size(); i++) {
@@ -136,11 +158,8 @@ final class ValueDigest {
 		if (isOfTheJdk(type) || type.isSynthetic() || Proxy.isProxyClass(type)) {
 			throw unreadable(type);
 		}
-		List<Field> fields = new ArrayList<>();
-		ReflectionUtils.doWithFields(type, fields::add, ValueDigest::hasContent);
-		fields.sort(Comparator.comparing(Field::toString));
 		StringBuilder text = new StringBuilder(type.getName());
-		for (Field field : fields) {
+		for (Field field : contentFields.get(type)) {
 			if (!field.trySetAccessible()) {
 				throw unreadable(type);
 			}
@@ -166,15 +185,16 @@ final class ValueDigest {
 		return "file " + of(name) + HexFormat.of().formatHex(content.digest());
 	}
 
-	private static boolean isOfTheJdk(Class<?> type) {
-		return type.getName().matches("(java|jdk|sun)\\..*");
+	static boolean isOfTheJdk(Class<?> type) {
+		String name = type.getName();
+		return name.startsWith("java.") || name.startsWith("jdk.") || name.startsWith("sun.");
 	}
 
 	private static LockKeyException unreadable(Class<?> type) {
 		return new LockKeyException("the content of a " + type.getTypeName() + " cannot be read");
 	}
 
-	private static MessageDigest sha256() {
+	static MessageDigest sha256() {
 		return ThrowingSupplier.of(() -> MessageDigest.getInstance("SHA-256")).get();
 	}
 

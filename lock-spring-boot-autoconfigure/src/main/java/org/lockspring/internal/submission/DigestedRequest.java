@@ -1,0 +1,166 @@
+package org.lockspring.internal.submission;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UnsupportedEncodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+import jakarta.servlet.ServletInputStream;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletRequestWrapper;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.util.StringUtils;
+import org.springframework.web.util.WebUtils;
+
+/**
+ * A servlet request whose body is digested while it is read. If the guard has to read the
+ * body itself, the handler still gets all of it: as a stream, and a form also as
+ * parameters, which the container no longer parses then.
+ */
+final class DigestedRequest extends HttpServletRequestWrapper {
+
+	private final BodyDigest digest;
+
+	private @Nullable DigestedStream stream;
+
+	private @Nullable BufferedReader reader;
+
+	private @Nullable Map<String, String[]> parameters;
+
+	private boolean compared;
+
+	private @Nullable String body;
+
+	DigestedRequest(HttpServletRequest request, SubmissionRules rules) {
+		super(request);
+		this.digest = new BodyDigest(() -> rules.mayGuard(request.getAttribute(ServletSentRequest.HANDLER)));
+	}
+
+	static @Nullable DigestedRequest of(HttpServletRequest request) {
+		return WebUtils.getNativeRequest(request, DigestedRequest.class);
+	}
+
+	long size() {
+		return this.digest.size();
+	}
+
+	/** As {@link SentRequest#body()}. */
+	@Nullable String body() {
+		if (!this.compared) {
+			this.compared = true;
+			try {
+				this.body = compare();
+			}
+			catch (IOException | IllegalStateException ex) {
+				this.body = null; // the handler gets the same failure if it reads
+			}
+		}
+		return this.body;
+	}
+
+	private @Nullable String compare() throws IOException {
+		long length = getContentLengthLong();
+		boolean form = this.stream == null && ServletSentRequest.isPostedForm(this);
+		if (form && (length < 0 || length > BodyDigest.MAX_READ_AHEAD)) {
+			return ""; // only the container may parse it
+		}
+		if (length - size() > BodyDigest.MAX_READ_AHEAD) {
+			return null;
+		}
+		if (form) {
+			Charset charset = charset();
+			addParameters(FormFields.parse(new String(stream().readAhead(), charset), charset));
+			return "";
+		}
+		stream().readAhead();
+		// An earlier filter may have read it
+		return (size() >= length) ? this.digest.result() : null;
+	}
+
+	private void addParameters(Map<String, List<String>> form) {
+		Map<String, String[]> all = new LinkedHashMap<>(super.getParameterMap());
+		// MockMvc offers a form both as a stream and as parameters
+		if (all.values().stream().mapToInt((values) -> values.length).sum() <= FormFields.count(getQueryString())) {
+			form.forEach((name, values) -> all.merge(name, values.toArray(String[]::new),
+					StringUtils::concatenateStringArrays));
+			this.parameters = Collections.unmodifiableMap(all);
+		}
+	}
+
+	private DigestedStream stream() throws IOException {
+		if (this.stream == null) {
+			this.stream = new DigestedStream(super.getInputStream(), this.digest);
+		}
+		return this.stream;
+	}
+
+	@Override
+	public ServletInputStream getInputStream() throws IOException {
+		if (this.stream == null || this.stream.isAhead()) {
+			return stream();
+		}
+		// The wrapper of an earlier filter may start anew with each call
+		ServletInputStream source = super.getInputStream();
+		return this.stream.reads(source) ? this.stream : source;
+	}
+
+	@Override
+	@SuppressWarnings("ReferenceEquality") // a stream has no other identity
+	public BufferedReader getReader() throws IOException {
+		ServletInputStream input;
+		try {
+			input = getInputStream();
+		}
+		catch (IllegalStateException ex) {
+			return super.getReader(); // an earlier filter has asked for it
+		}
+		if (this.reader == null || input != this.stream) {
+			this.reader = new BufferedReader(new InputStreamReader(input, charset()));
+		}
+		return this.reader;
+	}
+
+	private Charset charset() throws UnsupportedEncodingException {
+		String encoding = getCharacterEncoding();
+		try {
+			return (encoding != null) ? Charset.forName(encoding) : StandardCharsets.ISO_8859_1;
+		}
+		catch (IllegalArgumentException ex) {
+			throw new UnsupportedEncodingException(encoding);
+		}
+	}
+
+	@Override
+	public Map<String, String[]> getParameterMap() {
+		return (this.parameters != null) ? this.parameters : super.getParameterMap();
+	}
+
+	@Override
+	public Enumeration<String> getParameterNames() {
+		return (this.parameters != null) ? Collections.enumeration(this.parameters.keySet())
+				: super.getParameterNames();
+	}
+
+	@Override
+	public String @Nullable [] getParameterValues(String name) {
+		return (this.parameters != null) ? this.parameters.get(name) : super.getParameterValues(name);
+	}
+
+	@Override
+	public @Nullable String getParameter(String name) {
+		if (this.parameters == null) {
+			return super.getParameter(name);
+		}
+		String[] values = this.parameters.get(name);
+		return (values != null) ? values[0] : null;
+	}
+
+}
