@@ -76,9 +76,9 @@ class MvcSubmissionTests extends SubmissionContract {
 
 	@Override
 	List<Handler> handlers() {
-		return List.of(Handler.json("/reader", false), Handler.form("/text", true), Handler.json("/resolved", true),
-				Handler.json("/injected", false), Handler.json("/later", true), Handler.json("/listener", false),
-				Handler.upload("/file", true));
+		return List.of(Handler.json("/reader", false), Handler.form("/fields?peek", false), Handler.form("/text", true),
+				Handler.json("/resolved", true), Handler.json("/injected", false), Handler.json("/later", true),
+				Handler.json("/listener", false), Handler.upload("/file", true));
 	}
 
 	@Test
@@ -119,6 +119,18 @@ class MvcSubmissionTests extends SubmissionContract {
 		@Bean
 		Filter login() {
 			return new MvcDuplicatesTests.Application().login();
+		}
+
+		/** Logging filters ask for both. */
+		@Bean
+		Filter peek() {
+			return (request, response, chain) -> {
+				if (String.valueOf(((HttpServletRequest) request).getQueryString()).startsWith("peek")) {
+					request.getParameterMap();
+					request.getInputStream().readAllBytes();
+				}
+				chain.doFilter(request, response);
+			};
 		}
 
 	}
@@ -277,7 +289,7 @@ class MvcSubmissionTests extends SubmissionContract {
 
 		@PostMapping("/template")
 		@RejectDuplicates(within = "1h", key = "#{#item.product}:#{#item.variant}#{#item.count}")
-		public String template(@RequestBody Item item) {
+		public String template(@RequestBody Item item, @RequestParam(required = false) String token) {
 			return "done";
 		}
 
@@ -347,7 +359,7 @@ class MvcSubmissionTests extends SubmissionContract {
 		@Guarded
 		public void listener(HttpServletRequest request, HttpServletResponse response) throws IOException {
 			AsyncContext async = request.startAsync();
-			ServletInputStream input = request.getInputStream();
+			ServletInputStream input = async.getRequest().getInputStream();
 			ByteArrayOutputStream body = new ByteArrayOutputStream();
 			input.setReadListener(new ReadListener() {
 

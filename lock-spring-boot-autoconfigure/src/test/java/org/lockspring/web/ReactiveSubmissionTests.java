@@ -217,7 +217,7 @@ class ReactiveSubmissionTests extends SubmissionContract {
 
 		@PostMapping("/template")
 		@RejectDuplicates(within = "1h", key = "#{#item.product}:#{#item.variant}#{#item.count}")
-		public Mono<String> template(@RequestBody Item item) {
+		public Mono<String> template(@RequestBody Item item, @RequestParam(required = false) String token) {
 			return Mono.just("done");
 		}
 
@@ -254,7 +254,7 @@ class ReactiveSubmissionTests extends SubmissionContract {
 		@PostMapping("/fields")
 		@Guarded
 		public Mono<String> fields(ServerWebExchange exchange) {
-			return exchange.getFormData().map(Object::toString);
+			return exchange.getFormData().map((form) -> form + " " + exchange.getRequest().getAttributes().isEmpty());
 		}
 
 		@PostMapping("/many")

@@ -130,6 +130,13 @@ abstract class SubmissionContract {
 	}
 
 	@Test
+	void keyDoesNotReplaceATokenThatTheMethodAsksFor() {
+		assertThat(this.servers.statuses(item("/template?token=1", "1, 1, 1", "x"),
+				item("/template?token=2", "1, 1, 1", "x"), item("/template?token=2", "1, 1, 1", "y")))
+			.containsExactly(200, 200, 409);
+	}
+
+	@Test
 	void emptyKeyOrUserLeavesTheComparisonToTheRequest() {
 		for (String item : List.of("null, null, 1", "\"\", \"\", 1")) {
 			assertThat(this.servers.statuses(item("/optional", item, "x"), item("/optional", item, "x"),

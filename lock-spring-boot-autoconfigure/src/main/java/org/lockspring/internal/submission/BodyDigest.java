@@ -3,6 +3,7 @@ package org.lockspring.internal.submission;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,11 @@ final class BodyDigest {
 	/** Create a digest, given whether the request's handler may have a guard. */
 	BodyDigest(BooleanSupplier guarded) {
 		this.guarded = guarded;
+	}
+
+	/** HTTP/2 announces a body of unknown length with no header. */
+	static boolean mayHaveBody(String method, long length) {
+		return length > 0 || (length < 0 && !Set.of("GET", "HEAD", "CONNECT").contains(method));
 	}
 
 	synchronized void update(ByteBuffer bytes) {

@@ -12,7 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
+import jakarta.servlet.AsyncContext;
 import jakarta.servlet.ServletInputStream;
+import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,8 @@ import org.springframework.web.util.WebUtils;
  */
 final class DigestedRequest extends HttpServletRequestWrapper {
 
+	private final ServletResponse response;
+
 	private final BodyDigest digest;
 
 	private @Nullable DigestedStream stream;
@@ -39,8 +43,9 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 
 	private @Nullable String body;
 
-	DigestedRequest(HttpServletRequest request, SubmissionRules rules) {
+	DigestedRequest(HttpServletRequest request, ServletResponse response, SubmissionRules rules) {
 		super(request);
+		this.response = response;
 		this.digest = new BodyDigest(() -> rules.mayGuard(request.getAttribute(ServletSentRequest.HANDLER)));
 	}
 
@@ -68,9 +73,10 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 
 	private @Nullable String compare() throws IOException {
 		long length = getContentLengthLong();
-		boolean form = this.stream == null && ServletSentRequest.isPostedForm(this);
-		if (form && (length < 0 || length > BodyDigest.MAX_READ_AHEAD)) {
-			return ""; // only the container may parse it
+		boolean posted = ServletSentRequest.isPostedForm(this);
+		boolean form = posted && this.stream == null;
+		if (form ? (length < 0 || length > BodyDigest.MAX_READ_AHEAD) : (posted && size() == 0 && hasParsedForm())) {
+			return ""; // it is left to the container
 		}
 		if (length - size() > BodyDigest.MAX_READ_AHEAD) {
 			return null;
@@ -86,13 +92,19 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 	}
 
 	private void addParameters(Map<String, List<String>> form) {
-		Map<String, String[]> all = new LinkedHashMap<>(super.getParameterMap());
 		// MockMvc offers a form both as a stream and as parameters
-		if (all.values().stream().mapToInt((values) -> values.length).sum() <= FormFields.count(getQueryString())) {
+		if (!hasParsedForm()) {
+			Map<String, String[]> all = new LinkedHashMap<>(super.getParameterMap());
 			form.forEach((name, values) -> all.merge(name, values.toArray(String[]::new),
 					StringUtils::concatenateStringArrays));
 			this.parameters = Collections.unmodifiableMap(all);
 		}
+	}
+
+	/** Once the stream has been asked for, the container parses only the query. */
+	private boolean hasParsedForm() {
+		return super.getParameterMap().values().stream().mapToInt((values) -> values.length).sum() > FormFields
+			.count(getQueryString());
 	}
 
 	private DigestedStream stream() throws IOException {
@@ -136,6 +148,12 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 		catch (IllegalArgumentException ex) {
 			throw new UnsupportedEncodingException(encoding);
 		}
+	}
+
+	@Override
+	public AsyncContext startAsync() {
+		// The context would otherwise hold the original request, whose body is gone
+		return (this.stream != null && this.stream.isAhead()) ? startAsync(this, this.response) : super.startAsync();
 	}
 
 	@Override

@@ -51,7 +51,7 @@ final class FourthFormatKey {
 		request.cookies().forEach((name, value) -> sent.put("cookie " + name.toLowerCase(Locale.ROOT), value));
 		for (String parameter : Objects.requireNonNullElse(request.query(), "").split("&", -1)) {
 			String name = "parameter " + parameter.split("=", 2)[0].toLowerCase(Locale.ROOT);
-			if (TENANT.or(CREDENTIAL).test(name)) {
+			if (counts(name)) {
 				sent.put(name, parameter);
 			}
 		}
@@ -68,6 +68,11 @@ final class FourthFormatKey {
 			unknown = select(sent, STANDARD.or(known::containsKey).negate());
 		}
 		return ValueDigest.ofAll(digest(request, known, content), unknown);
+	}
+
+	/** Return whether a parameter of the query is a part of the sender. */
+	static boolean counts(String parameter) {
+		return TENANT.or(CREDENTIAL).test(parameter.toLowerCase(Locale.ROOT));
 	}
 
 	private static String digest(SentRequest request, Object sender, Object content) {

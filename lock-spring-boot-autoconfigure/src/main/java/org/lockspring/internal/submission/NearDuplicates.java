@@ -50,7 +50,7 @@ final class NearDuplicates {
 		unknown.entrySet()
 			.stream()
 			.limit(MAX_VALUES)
-			.forEach((value) -> hashes.put(printable(value.getKey()), value.getValue().hashCode()));
+			.forEach((value) -> hashes.put(shorten(value.getKey()), value.getValue().hashCode()));
 		long now = System.nanoTime();
 		Seen before = this.recent.remove(digest);
 		this.recent.put(digest, new Seen(hashes, now));
@@ -66,12 +66,12 @@ final class NearDuplicates {
 			.distinct()
 			.filter((name) -> !Objects.equals(hashes.get(name), before.hashes().get(name)))
 			.limit(MAX_NAMES)
-			.map((name) -> "the " + name.replaceFirst(" ", " '") + "'")
+			.map((name) -> "the " + name.replaceAll("[^\\w .-]", "?").replaceFirst(" ", " '") + "'")
 			.collect(Collectors.joining(", "));
 	}
 
-	private static String printable(String name) {
-		return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)).replaceAll("[^\\w .-]", "?");
+	private static String shorten(String name) {
+		return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));
 	}
 
 	private record Seen(Map<String, Integer> hashes, long nanos) {

@@ -30,11 +30,13 @@ public final class ReactiveSubmissions {
 	 */
 	public static HttpHandlerDecoratorFactory digesting(SubmissionRules rules) {
 		return (handler) -> (request, response) -> {
-			if (!rules.hasGuards()) {
+			if (!rules.hasGuards()
+					|| !BodyDigest.mayHaveBody(request.getMethod().name(), request.getHeaders().getContentLength())) {
 				return handler.handle(request, response);
 			}
 			ReactiveDigestedRequest digested = new ReactiveDigestedRequest(request, rules);
-			return handler.handle(digested, response)
+			// An exchange shares its attributes with a copy, but not with a decorator
+			return handler.handle(digested.mutate().build(), response)
 				.contextWrite((context) -> context.put(ReactiveDigestedRequest.class, digested));
 		};
 	}

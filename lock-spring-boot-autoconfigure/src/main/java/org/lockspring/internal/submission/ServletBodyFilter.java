@@ -1,7 +1,6 @@
 package org.lockspring.internal.submission;
 
 import java.io.IOException;
-import java.util.Set;
 
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
@@ -35,15 +34,11 @@ public final class ServletBodyFilter implements Filter, Ordered, AopInfrastructu
 	@Override
 	public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
 			throws IOException, ServletException {
-		boolean digested = this.rules.hasGuards() && request instanceof HttpServletRequest http && mayHaveBody(http)
+		boolean digested = this.rules.hasGuards() && request instanceof HttpServletRequest http
+				&& BodyDigest.mayHaveBody(http.getMethod(), http.getContentLengthLong())
 				&& !StringUtils.startsWithIgnoreCase(request.getContentType(), SentRequest.MULTIPART);
-		chain.doFilter(digested ? new DigestedRequest((HttpServletRequest) request, this.rules) : request, response);
-	}
-
-	/** HTTP/2 announces a body of unknown length with no header. */
-	private static boolean mayHaveBody(HttpServletRequest request) {
-		long length = request.getContentLengthLong();
-		return length > 0 || (length < 0 && !Set.of("GET", "HEAD", "CONNECT").contains(request.getMethod()));
+		chain.doFilter(digested ? new DigestedRequest((HttpServletRequest) request, response, this.rules) : request,
+				response);
 	}
 
 }

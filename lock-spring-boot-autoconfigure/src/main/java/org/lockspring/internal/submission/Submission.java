@@ -78,9 +78,12 @@ public final class Submission {
 			addContent(known, unknown);
 		}
 		else if (bySender) {
-			// The key replaces what the method asks for, but not a token in the query
-			FormFields.parse(this.request.query(), StandardCharsets.UTF_8)
-				.forEach((name, values) -> addUnbound(name, values, unknown));
+			// The key replaces what the method asks for, unless format 4 has kept it
+			FormFields.parse(this.request.query(), StandardCharsets.UTF_8).forEach((name, values) -> {
+				if (!this.method.bound().hasParameter(name) || FourthFormatKey.counts(name)) {
+					addUnknown(name, values, unknown);
+				}
+			});
 		}
 		String common = ValueDigest.ofAll(known);
 		String whole = ValueDigest.ofAll(common, unknown);
@@ -120,7 +123,7 @@ public final class Submission {
 				known.put("parameter " + name, values);
 			}
 			else {
-				addUnbound(name, values, unknown);
+				addUnknown(name, values, unknown);
 			}
 		});
 		this.request.uploads().forEach((name, parts) -> {
@@ -137,8 +140,8 @@ public final class Submission {
 		}
 	}
 
-	private void addUnbound(String name, List<String> values, Map<String, String> unknown) {
-		if (!this.method.bound().hasParameter(name) && !this.method.rules().ignored().parameter(name)) {
+	private void addUnknown(String name, List<String> values, Map<String, String> unknown) {
+		if (!this.method.rules().ignored().parameter(name)) {
 			unknown.put("parameter " + name, ValueDigest.ofAll(values));
 		}
 	}
