@@ -94,6 +94,7 @@ public final class Benchmarks {
 		workloads.add(new WholeJob());
 		workloads.add(new Renewal());
 		workloads.add(new Aspect());
+		workloads.add(new Submissions());
 		workloads.add(new StartUp());
 		workloads.add(new Memory());
 		return workloads;

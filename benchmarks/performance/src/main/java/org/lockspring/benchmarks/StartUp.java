@@ -32,7 +32,7 @@ final class StartUp implements Workload {
 	static final String CLASSES = "loaded";
 
 	/** The jars of Spring Boot's starters for Redis and JDBC, and the driver. */
-	private static final String COMMON = "spring-(?!integration|test|boot-test|boot-starter-test).*|logback-.*|log4j-.*"
+	private static final String COMMON = "spring-(?!integration|.*(test|web|tomcat|servlet|jackson|http)).*|logback-.*|log4j-.*"
 			+ "|.*slf4j.*|commons-logging-.*|jakarta.annotation-.*|jspecify-.*|snakeyaml-.*|micrometer-.*|lettuce-.*"
 			+ "|redis-authx-.*|reactor-core-.*|reactive-streams-.*|HikariCP-.*|postgresql-.*"
 			+ "|netty-(common|buffer|handler|resolver|resolver-dns|transport|transport-native-unix-common|codec-base"

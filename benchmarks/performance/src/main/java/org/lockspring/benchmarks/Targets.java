@@ -151,6 +151,9 @@ final class Targets {
 	}
 
 	private void costs() {
+		atMost(Submissions.ID, Submissions.LARGE, 2, " x the time without the annotation",
+				(results) -> divide(results.median(Submissions.ID, Submissions.GUARDED, Submissions.LARGE),
+						results.median(Submissions.ID, Submissions.PLAIN, Submissions.LARGE)));
 		atMost("renewal", "10 000 leases", 110, " commands per interval",
 				(results) -> results.median("renewal", Renewal.OURS, Renewal.COMMANDS));
 		atMost("renewal", "10 000 leases", 5, " % of a core",
