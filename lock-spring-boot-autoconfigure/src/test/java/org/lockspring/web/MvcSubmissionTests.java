@@ -39,8 +39,10 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.MethodParameter;
 import org.springframework.http.HttpEntity;
 import org.springframework.http.ResponseEntity;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.mock.web.MockMultipartFile;
+import org.springframework.mock.web.MockMultipartHttpServletRequest;
 import org.springframework.test.web.servlet.MockMvc;
-import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.util.FileCopyUtils;
 import org.springframework.validation.BindingResult;
@@ -94,20 +96,32 @@ class MvcSubmissionTests extends SubmissionContract {
 				for (String click : List.of("a.example 1", "a.example 1", "a.example 2", "b.example 2", "10.0.0.1 3",
 						"app-2 3")) {
 					String[] parts = click.split(" ", -1);
-					statuses.add(mvc.perform(MockMvcRequestBuilders.post("http://" + parts[0] + "/buy")
-						.contentType("application/json")
-						.content("{\"text\": \"" + parts[1] + "\"}")).andReturn().getResponse().getStatus());
-				}
-				for (String content : List.of("1", "1", "2")) {
-					statuses.add(mvc
-						.perform(MockMvcRequestBuilders.multipart("/file")
-							.file("file", content.getBytes(StandardCharsets.UTF_8)))
+					statuses.add(mvc.perform((servlet) -> purchase(parts[0], parts[1]))
 						.andReturn()
 						.getResponse()
 						.getStatus());
 				}
+				for (String content : List.of("1", "1", "2")) {
+					statuses.add(mvc.perform((servlet) -> upload(content)).andReturn().getResponse().getStatus());
+				}
 				assertThat(statuses).containsExactly(200, 409, 200, 200, 200, 409, 200, 409, 200);
 			});
+	}
+
+	/** The builders of requests differ between Spring Framework 6 and 7. */
+	private static MockHttpServletRequest purchase(String host, String text) {
+		MockHttpServletRequest request = new MockHttpServletRequest("POST", "/buy");
+		request.setServerName(host);
+		request.setContentType("application/json");
+		request.setContent(("{\"text\": \"" + text + "\"}").getBytes(StandardCharsets.UTF_8));
+		return request;
+	}
+
+	private static MockHttpServletRequest upload(String content) {
+		MockMultipartHttpServletRequest request = new MockMultipartHttpServletRequest();
+		request.setRequestURI("/file");
+		request.addFile(new MockMultipartFile("file", content.getBytes(StandardCharsets.UTF_8)));
+		return request;
 	}
 
 	@ImportAutoConfiguration({ TomcatServletWebServerAutoConfiguration.class, DispatcherServletAutoConfiguration.class,

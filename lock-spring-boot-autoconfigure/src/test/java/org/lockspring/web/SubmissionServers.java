@@ -60,7 +60,9 @@ final class SubmissionServers implements AutoCloseable {
 			.POST(click.chunked ? BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body))
 					: BodyPublishers.ofByteArray(body));
 		click.headers.forEach(request::header);
-		return this.client.sendAsync(request.build(), BodyHandlers.ofString()).join();
+		return this.client.sendAsync(request.build(), BodyHandlers.ofString()).exceptionally((ex) -> {
+			throw new AssertionError("No response from instance %d to %s".formatted(instance, click), ex);
+		}).join();
 	}
 
 	/** Send requests to the two instances in turn. */
