@@ -20,7 +20,7 @@ import org.springframework.util.StringUtils;
  * stands for any text.
  * @param ignoredCookies Further cookies that differ between two clicks of one user.
  * @param ignoredParameters Further parameters that differ between two clicks of one user.
- * They still count for a method that asks for them.
+ * They still count for a method that names them.
  * @param compareArguments Whether a small request takes a second lock, on its arguments.
  * It rejects equal arguments in other bytes, and the duplicates of requests to instances
  * of storage format 4.

@@ -23,6 +23,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.web.SubmissionPairs.Handler;
+import org.lockspring.web.SubmissionServers.Click;
 
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -81,6 +82,17 @@ class MvcSubmissionTests extends SubmissionContract {
 		return List.of(Handler.json("/reader", false), Handler.form("/fields?peek", false), Handler.form("/text", true),
 				Handler.json("/resolved", true), Handler.json("/injected", false), Handler.json("/later", true),
 				Handler.json("/listener", false), Handler.upload("/file", true));
+	}
+
+	@Test
+	void largeFormStaysReadableAsAStreamAndAsParameters() {
+		for (String path : List.of("/fields", "/request")) {
+			for (boolean chunked : List.of(false, true)) {
+				Click click = new Click(path).body(DuplicatesContract.FORM, "text=" + "a".repeat(1_500_000) + "&x=1");
+				click.chunked = chunked;
+				assertRuns(0, click, path + " " + chunked);
+			}
+		}
 	}
 
 	@Test
@@ -328,9 +340,7 @@ class MvcSubmissionTests extends SubmissionContract {
 		@PostMapping("/request")
 		@Guarded
 		public String request(HttpServletRequest request) throws IOException {
-			// A form of unknown length is left to the container
-			return (request.getContentLength() < 0 && request.getContentType().equals(DuplicatesContract.FORM))
-					? request.getParameter("text") : large(request);
+			return large(request);
 		}
 
 		@PostMapping("/large")

@@ -107,7 +107,7 @@ abstract class SubmissionContract {
 		}
 	}
 
-	private void assertRuns(int instance, Click click, String name) {
+	void assertRuns(int instance, Click click, String name) {
 		HttpResponse<String> plain = this.servers.send(SubmissionServers.UNGUARDED, click);
 		HttpResponse<String> guarded = this.servers.send(instance, click);
 		assertThat(List.of(plain.statusCode(), guarded.statusCode())).as("%s %.300s", name, guarded.body())
@@ -202,6 +202,8 @@ abstract class SubmissionContract {
 			.header("X-Click-Number", "" + number)
 			.header("Cookie", "clicks=" + number);
 		assertThat(this.servers.statuses(click.apply(1), click.apply(2))).containsExactly(200, 409);
+		assertThat(this.servers.statuses(new Click("/map?nonce=1&r=1"), new Click("/map?nonce=1&r=2")))
+			.containsExactly(200, 409);
 	}
 
 	@Test

@@ -3,6 +3,7 @@ package org.lockspring.internal.submission;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.io.UnsupportedEncodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import java.util.Enumeration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.ServletInputStream;
@@ -19,6 +21,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.util.Assert;
 import org.springframework.util.StringUtils;
 import org.springframework.web.util.WebUtils;
 
@@ -29,6 +32,9 @@ import org.springframework.web.util.WebUtils;
  */
 final class DigestedRequest extends HttpServletRequestWrapper {
 
+	/** Servers accept less by default. */
+	private static final int MAX_FORM = 16 * 1024 * 1024;
+
 	private final ServletResponse response;
 
 	private final BodyDigest digest;
@@ -38,6 +44,11 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 	private @Nullable BufferedReader reader;
 
 	private @Nullable Map<String, String[]> parameters;
+
+	private boolean parametersAsked;
+
+	/** Whether the guard has begun a form, and found it too long. */
+	private boolean formBegun;
 
 	private boolean compared;
 
@@ -75,28 +86,30 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 		long length = getContentLengthLong();
 		boolean posted = ServletSentRequest.isPostedForm(this);
 		boolean form = posted && this.stream == null;
-		if (form ? (length < 0 || length > BodyDigest.MAX_READ_AHEAD) : (posted && size() == 0 && hasParsedForm())) {
-			return ""; // it is left to the container
+		if (form ? this.parametersAsked : (posted && size() == 0 && hasParsedForm())) {
+			return "";
 		}
 		if (length - size() > BodyDigest.MAX_READ_AHEAD) {
 			return null;
 		}
-		if (form) {
-			Charset charset = charset();
-			addParameters(FormFields.parse(new String(stream().readAhead(), charset), charset));
+		Charset charset = form ? charset() : StandardCharsets.UTF_8;
+		byte[] rest = stream().readAhead();
+		this.formBegun = form && rest.length > BodyDigest.MAX_READ_AHEAD;
+		if (form && !this.formBegun) {
+			addParameters(rest, charset);
 			return "";
 		}
-		stream().readAhead();
 		// An earlier filter may have read it
-		return (size() >= length) ? this.digest.result() : null;
+		return (size() >= length && !this.formBegun) ? this.digest.result() : null;
 	}
 
-	private void addParameters(Map<String, List<String>> form) {
+	private void addParameters(byte[] form, Charset charset) {
 		// MockMvc offers a form both as a stream and as parameters
 		if (!hasParsedForm()) {
 			Map<String, String[]> all = new LinkedHashMap<>(super.getParameterMap());
-			form.forEach((name, values) -> all.merge(name, values.toArray(String[]::new),
-					StringUtils::concatenateStringArrays));
+			FormFields.parse(new String(form, charset), charset)
+				.forEach((name, values) -> all.merge(name, values.toArray(String[]::new),
+						StringUtils::concatenateStringArrays));
 			this.parameters = Collections.unmodifiableMap(all);
 		}
 	}
@@ -116,6 +129,7 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 
 	@Override
 	public ServletInputStream getInputStream() throws IOException {
+		this.formBegun = false;
 		if (this.stream == null || this.stream.isAhead()) {
 			return stream();
 		}
@@ -156,29 +170,45 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 		return (this.stream != null && this.stream.isAhead()) ? startAsync(this, this.response) : super.startAsync();
 	}
 
+	/** Return the parameters; {@code null} if they are those of the container. */
+	private @Nullable Map<String, String[]> parameters() {
+		this.parametersAsked = true;
+		if (this.formBegun) {
+			try {
+				byte[] form = getInputStream().readNBytes(MAX_FORM + 1);
+				Assert.state(form.length <= MAX_FORM, "The form has more than 16 MB. Set 'key' in @RejectDuplicates");
+				addParameters(form, charset());
+			}
+			catch (IOException ex) {
+				throw new UncheckedIOException(ex);
+			}
+		}
+		return this.parameters;
+	}
+
 	@Override
 	public Map<String, String[]> getParameterMap() {
-		return (this.parameters != null) ? this.parameters : super.getParameterMap();
+		Map<String, String[]> own = parameters();
+		return (own != null) ? own : super.getParameterMap();
 	}
 
 	@Override
 	public Enumeration<String> getParameterNames() {
-		return (this.parameters != null) ? Collections.enumeration(this.parameters.keySet())
-				: super.getParameterNames();
+		Map<String, String[]> own = parameters();
+		return (own != null) ? Collections.enumeration(own.keySet()) : super.getParameterNames();
 	}
 
 	@Override
 	public String @Nullable [] getParameterValues(String name) {
-		return (this.parameters != null) ? this.parameters.get(name) : super.getParameterValues(name);
+		Map<String, String[]> own = parameters();
+		return (own != null) ? own.get(name) : super.getParameterValues(name);
 	}
 
 	@Override
 	public @Nullable String getParameter(String name) {
-		if (this.parameters == null) {
-			return super.getParameter(name);
-		}
-		String[] values = this.parameters.get(name);
-		return (values != null) ? values[0] : null;
+		Map<String, String[]> own = parameters();
+		return (own == null) ? super.getParameter(name)
+				: Optional.ofNullable(own.get(name)).map((values) -> values[0]).orElse(null);
 	}
 
 }

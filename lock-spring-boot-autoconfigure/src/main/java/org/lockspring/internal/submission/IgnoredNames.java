@@ -66,6 +66,10 @@ public record IgnoredNames(List<String> headers, List<String> cookies, List<Stri
 		return is(PARAMETERS, name) || isListed(this.parameters, name);
 	}
 
+	boolean listedParameter(String name) {
+		return isListed(this.parameters, name);
+	}
+
 	private static boolean is(Pattern known, String name) {
 		// No known name is long, and a client chooses the text
 		return name.length() <= 100 && known.matcher(name.replace('_', '-')).matches();

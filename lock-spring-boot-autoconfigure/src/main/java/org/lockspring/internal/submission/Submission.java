@@ -80,8 +80,9 @@ public final class Submission {
 		else if (bySender) {
 			// The key replaces what the method asks for, unless format 4 has kept it
 			FormFields.parse(this.request.query(), StandardCharsets.UTF_8).forEach((name, values) -> {
-				if (!this.method.bound().hasParameter(name) || FourthFormatKey.counts(name)) {
-					addUnknown(name, values, unknown);
+				if ((!this.method.bound().hasParameter(name) || FourthFormatKey.counts(name))
+						&& !this.method.rules().ignored().parameter(name)) {
+					unknown.put("parameter " + name, ValueDigest.ofAll(values));
 				}
 			});
 		}
@@ -106,7 +107,6 @@ public final class Submission {
 		if (this.method.bound().body()) {
 			return this.arguments.body();
 		}
-
 		if (this.request.isDigested()) {
 			throw new LockKeyException("Spring has not read its body, which is larger than 1 MB or cannot be read");
 		}
@@ -116,18 +116,20 @@ public final class Submission {
 	/** Add all content but the body. */
 	private void addContent(Map<String, Object> known, Map<String, String> unknown) {
 		BoundNames bound = this.method.bound();
+		IgnoredNames ignored = this.method.rules().ignored();
 		boolean handler = this.method.handles(this.request);
 		boolean all = !handler || bound.allParameters() || this.arguments.seesWholeRequest();
 		this.request.fields().forEach((name, values) -> {
-			if (all || bound.hasParameter(name)) {
+			if (bound.hasParameter(name) || (all && !ignored.parameter(name))) {
 				known.put("parameter " + name, values);
 			}
-			else {
-				addUnknown(name, values, unknown);
+			else if (all ? !ignored.listedParameter(name) : !ignored.parameter(name)) {
+				// A method that sees all parameters may take a timestamp for content
+				unknown.put("parameter " + name, ValueDigest.ofAll(values));
 			}
 		});
 		this.request.uploads().forEach((name, parts) -> {
-			if (all || bound.hasParameter(name) || !this.method.rules().ignored().parameter(name)) {
+			if (bound.hasParameter(name) || (all ? !ignored.listedParameter(name) : !ignored.parameter(name))) {
 				known.put("upload " + name, parts);
 			}
 		});
@@ -137,12 +139,6 @@ public final class Submission {
 		if (!handler) {
 			// One request may call it several times
 			known.put("arguments", digest(this.arguments.all(ValueDigest.LARGE)));
-		}
-	}
-
-	private void addUnknown(String name, List<String> values, Map<String, String> unknown) {
-		if (!this.method.rules().ignored().parameter(name)) {
-			unknown.put("parameter " + name, ValueDigest.ofAll(values));
 		}
 	}
 
