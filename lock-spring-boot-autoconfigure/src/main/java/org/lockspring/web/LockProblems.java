@@ -11,7 +11,7 @@ import org.lockspring.RetryableLockFailures;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.internal.TransactionConflict;
-import org.lockspring.internal.http.BusyResponseException;
+import org.lockspring.internal.http.BusyProblem;
 
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
@@ -37,13 +37,13 @@ final class LockProblems {
 		RuntimeException refusal = RetryableLockFailures.findRefusal(failure);
 		String message = (refusal instanceof LockNotAcquiredException busy) ? busy.getBusyMessage() : null;
 		if (message != null) {
-			return BusyResponseException.problem(Objects.requireNonNullElse(messages.apply(message), message));
+			return BusyProblem.of(Objects.requireNonNullElse(messages.apply(message), message));
 		}
 		if (refusal == null || !enabled) {
 			return null;
 		}
 		if (refusal instanceof LockNotAcquiredException) {
-			return BusyResponseException.problem("Another operation is using the resource.");
+			return BusyProblem.of("Another operation is using the resource.");
 		}
 		if (refusal instanceof WorkAlreadyDoneException) {
 			return problem(HttpStatus.CONFLICT, "Already done", "The operation has already run, or is not due.");

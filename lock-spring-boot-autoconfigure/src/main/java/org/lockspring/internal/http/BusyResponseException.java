@@ -17,13 +17,13 @@ import org.springframework.web.ErrorResponse;
  * it. Many of them show the text of an exception, or that of its cause, so it has only
  * the translated message, and no cause.
  */
-public final class BusyResponseException extends LockNotAcquiredException implements ErrorResponse {
+final class BusyResponseException extends LockNotAcquiredException implements ErrorResponse {
 
 	private final ProblemDetail body;
 
 	private BusyResponseException(LockNotAcquiredException busy, String message, String translated) {
 		super(translated, busy.getKey(), busy.getHolder(), message);
-		this.body = problem(translated);
+		this.body = BusyProblem.of(translated);
 		setStackTrace(busy.getStackTrace());
 	}
 
@@ -41,13 +41,6 @@ public final class BusyResponseException extends LockNotAcquiredException implem
 		// A subclass of the application may have handlers of its own
 		return (busy.getClass() != LockNotAcquiredException.class) ? null : new BusyResponseException(busy, message,
 				Objects.requireNonNullElse(messages.apply(message), message));
-	}
-
-	/** Return the problem of a busy lock. */
-	public static ProblemDetail problem(String detail) {
-		ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, detail);
-		problem.setTitle("Resource busy");
-		return problem;
 	}
 
 	@Override
