@@ -29,6 +29,8 @@ final class SubmissionLocks {
 
 	private final BooleanSupplier sentError;
 
+	private final Runnable onFailure;
+
 	private final Queue<UsedLease> leases = new ConcurrentLinkedQueue<>();
 
 	private volatile boolean started;
@@ -39,13 +41,15 @@ final class SubmissionLocks {
 	 * @param arguments the lock that equal arguments and older instances share
 	 * @param failure whether a result is a failure
 	 * @param sentError whether the method has set an error status
+	 * @param onFailure is run if the method has failed
 	 */
 	SubmissionLocks(LockRequest sent, @Nullable LockRequest arguments, Predicate<@Nullable Object> failure,
-			BooleanSupplier sentError) {
+			BooleanSupplier sentError, Runnable onFailure) {
 		this.sent = sent;
 		this.arguments = arguments;
 		this.failure = failure;
 		this.sentError = sentError;
+		this.onFailure = onFailure;
 	}
 
 	LockRequest sent() {
@@ -106,6 +110,9 @@ final class SubmissionLocks {
 		boolean unknown = failure instanceof LockOutcomeUnknownException
 				|| (failure != null && failure.getCause() instanceof LockOutcomeUnknownException);
 		if ((failed || failure != null) && !unknown) {
+			if (this.started) {
+				this.onFailure.run();
+			}
 			for (UsedLease lease = this.leases.poll(); lease != null; lease = this.leases.poll()) {
 				lease.withdrawUse();
 			}

@@ -197,6 +197,15 @@ abstract class SubmissionContract {
 	}
 
 	@Test
+	void correctionOfAFailedRequestIsNotReported() {
+		for (String attempt : List.of("1", "2")) {
+			assertThat(this.servers.send(0, new Click("/wrapped?code=402").header("X-Card", attempt)).statusCode())
+				.isEqualTo(200);
+		}
+		assertThat(this.servers.reports("#wrapped")).isEmpty();
+	}
+
+	@Test
 	void applicationCanIgnoreMore() {
 		IntFunction<Click> click = (number) -> new Click("/timestamp?timestamp=1&r=" + number)
 			.header("X-Click-Number", "" + number)

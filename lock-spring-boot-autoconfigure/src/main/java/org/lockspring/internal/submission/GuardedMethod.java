@@ -79,6 +79,10 @@ public final class GuardedMethod {
 		}
 	}
 
+	void forget(String digest) {
+		this.recent.forget(digest);
+	}
+
 	List<MethodParameter> parameters() {
 		return this.parameters;
 	}

@@ -70,6 +70,10 @@ final class NearDuplicates {
 			.collect(Collectors.joining(", "));
 	}
 
+	synchronized void forget(String digest) {
+		this.recent.remove(digest);
+	}
+
 	private static String shorten(String name) {
 		return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));
 	}

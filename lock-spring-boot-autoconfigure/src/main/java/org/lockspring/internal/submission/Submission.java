@@ -94,9 +94,10 @@ public final class Submission {
 						? FourthFormatKey.of(this.request, (user != null) ? user.texts() : null, content) : null;
 		boolean bound = arguments != null && key == null && this.method.bound().body();
 		// An encrypted body differs with each click, together with a header
-		this.method.compare(ValueDigest.ofAll(common, bound ? content : body), unknown);
+		String similar = ValueDigest.ofAll(common, bound ? content : body);
+		this.method.compare(similar, unknown);
 		String sent = ValueDigest.ofAll(whole, body);
-		return new Identity(sent, arguments, bound ? whole : sent);
+		return new Identity(sent, arguments, bound ? whole : sent, () -> this.method.forget(similar));
 	}
 
 	private Object body() {
