@@ -1,6 +1,9 @@
 package org.lockspring.internal;
 
-/** In the context of a chain that serves a request: prepares a refusal for the user. */
+/**
+ * Prepares a refusal for the end user. A chain that serves a request has one in its
+ * context.
+ */
 public interface RefusalTranslator {
 
 	/** Leaves a refusal as it is. */

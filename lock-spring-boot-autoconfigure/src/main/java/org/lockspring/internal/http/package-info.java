@@ -1,5 +1,5 @@
 /**
- * What the exception handlers of a web application get if a lock is busy.
+ * Presents a busy lock to the exception handlers of a web application.
  */
 @NullMarked
 package org.lockspring.internal.http;

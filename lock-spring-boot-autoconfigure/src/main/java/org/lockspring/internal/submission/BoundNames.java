@@ -18,8 +18,9 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RequestPart;
 
 /**
- * What of a request a method asks for by name. That is content, even if its name is
- * {@linkplain IgnoredNames ignored} elsewhere, such as a parameter {@code timestamp}.
+ * The parts of a request that a method asks for by name. Such a part is content, even if
+ * its name is {@linkplain IgnoredNames ignored} elsewhere, such as a parameter
+ * {@code timestamp}.
  *
  * @param headers in lower case
  * @param cookies in lower case

@@ -16,7 +16,7 @@ import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.annotation.AnnotatedMethod;
 import org.springframework.web.method.HandlerMethod;
 
-/** What all calls of a method with {@code @RejectDuplicates} share. */
+/** The state that all calls of a method with {@code @RejectDuplicates} share. */
 public final class GuardedMethod {
 
 	private final Method method;
@@ -50,7 +50,7 @@ public final class GuardedMethod {
 		this.recent = new NearDuplicates(within);
 		this.nearDuplicate = nearDuplicate;
 		rules.guard(method);
-		// Not on an event loop
+		// The look-up can block, so it must not happen on an event loop
 		var unused = HostName.get();
 	}
 

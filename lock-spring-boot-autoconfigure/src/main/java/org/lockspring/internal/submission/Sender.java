@@ -13,12 +13,12 @@ import org.lockspring.internal.HostName;
 import org.springframework.util.StringUtils;
 
 /**
- * What a request tells about its sender: all that is not {@linkplain IgnoredNames
- * ignored}. Both maps count alike. They are separate only so that a difference is
- * {@linkplain NearDuplicates reported} if nothing explains it.
+ * The values of a request that describe its sender: all that are not
+ * {@linkplain IgnoredNames ignored}. Both maps count alike. They are separate only so
+ * that a difference is {@linkplain NearDuplicates reported} if nothing explains it.
  *
- * @param known what differs as a matter of course between two users
- * @param unknown what may either name a user or change with each click
+ * @param known the values that differ as a matter of course between two users
+ * @param unknown the values that may either name a user or change with each click
  */
 record Sender(Map<String, String> known, Map<String, String> unknown) {
 
@@ -69,7 +69,7 @@ record Sender(Map<String, String> known, Map<String, String> unknown) {
 			}
 		});
 		sent.keySet().removeAll(known.keySet());
-		// The first of these is whom the request is from
+		// A difference in the first of these needs no report
 		Stream
 			.of(request.principal(), sent.get("header authorization"), request.cookies().get("session"),
 					sent.get("cookie session"), sent.get(ADDRESS))

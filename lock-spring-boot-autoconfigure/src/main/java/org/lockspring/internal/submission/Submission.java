@@ -93,7 +93,7 @@ public final class Submission {
 				&& (user == null || user.texts() != null))
 						? FourthFormatKey.of(this.request, (user != null) ? user.texts() : null, content) : null;
 		boolean bound = arguments != null && key == null && this.method.bound().body();
-		// An encrypted body differs with each click, together with a header
+		// The arguments stand in for the body, which may be encrypted anew for each click
 		String similar = ValueDigest.ofAll(common, bound ? content : body);
 		this.method.compare(similar, unknown);
 		String sent = ValueDigest.ofAll(whole, body);
