@@ -57,7 +57,7 @@ public enum InstalledServer {
 		return name().toLowerCase(Locale.ROOT).replace('_', '-');
 	}
 
-	boolean isAvailable() {
+	public boolean isAvailable() {
 		return find() != null;
 	}
 

@@ -91,6 +91,7 @@ public final class Benchmarks {
 		workloads.add(new CrashedHolder());
 		workloads.add(new Redlock());
 		workloads.addAll(StorePairs.all());
+		workloads.addAll(List.of(DatabaseLocks.values()));
 		workloads.add(new WholeJob());
 		workloads.add(new Renewal());
 		workloads.add(new Aspect());

@@ -6,9 +6,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
 
@@ -36,11 +33,9 @@ final class JobRunner implements AutoCloseable {
 
 	private final LongConsumer job;
 
-	private final ExecutorService threads = Executors.newCachedThreadPool();
+	private final Loops threads = new Loops();
 
 	private final LongAdder jobs = new LongAdder();
-
-	private volatile boolean ended;
 
 	JobRunner(JobContestants contestant, int redisPort, int postgresPort) {
 		String server = "jdbc:postgresql://127.0.0.1:" + postgresPort + "/";
@@ -96,26 +91,7 @@ final class JobRunner implements AutoCloseable {
 	}
 
 	private double measure(List<Runnable> loops, Duration time) throws InterruptedException, ExecutionException {
-		this.ended = false;
-		List<Future<?>> running = new ArrayList<>();
-		loops.forEach((loop) -> running.add(this.threads.submit(() -> repeat(loop))));
-		// Threads start, and the pool validates connections that were idle
-		Thread.sleep(time.toMillis() / 5);
-		long before = this.jobs.sum();
-		long start = System.nanoTime();
-		Thread.sleep(time.toMillis());
-		double measured = (this.jobs.sum() - before) * 1e9 / (System.nanoTime() - start);
-		this.ended = true;
-		for (Future<?> thread : running) {
-			thread.get();
-		}
-		return measured;
-	}
-
-	private void repeat(Runnable loop) {
-		while (!this.ended) {
-			loop.run();
-		}
+		return this.threads.measure(loops, time, this.jobs::sum);
 	}
 
 	/** Fail if an update was lost, or if a commit did not wait for the disk. */
@@ -131,8 +107,7 @@ final class JobRunner implements AutoCloseable {
 
 	@Override
 	public void close() {
-		this.ended = true;
-		this.threads.shutdown();
+		this.threads.close();
 		this.context.close();
 	}
 

@@ -50,6 +50,19 @@ final class Jvm implements AutoCloseable {
 		System.out.println(MARK + line);
 	}
 
+	/** For programs: tell one sample. An empty line follows the last one. */
+	static void tell(String contestant, String metric, String unit, double sample) {
+		tell(String.join("\t", contestant, metric, unit, String.valueOf(sample)));
+	}
+
+	/** Wait for all samples that the program tells. */
+	void awaitSamples(Results results, String workload) {
+		for (String line = await(); !line.isEmpty(); line = await()) {
+			String[] sample = line.split("\t", -1);
+			results.add(workload, sample[0], sample[1], sample[2], Double.parseDouble(sample[3]));
+		}
+	}
+
 	/** For programs: wait for the other side. */
 	static void awaitInput() {
 		try {

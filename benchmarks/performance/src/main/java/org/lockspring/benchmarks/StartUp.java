@@ -32,7 +32,7 @@ final class StartUp implements Workload {
 	static final String CLASSES = "loaded";
 
 	/** The jars of Spring Boot's starters for Redis and JDBC, and the driver. */
-	private static final String COMMON = "spring-(?!integration|.*(test|web|tomcat|servlet|jackson|http)).*|logback-.*|log4j-.*"
+	private static final String COMMON = "spring-(?!integration|.*(test|web|tomcat|servlet|jackson|http|mongodb)).*|logback-.*|log4j-.*"
 			+ "|.*slf4j.*|commons-logging-.*|jakarta.annotation-.*|jspecify-.*|snakeyaml-.*|micrometer-.*|lettuce-.*"
 			+ "|redis-authx-.*|reactor-core-.*|reactive-streams-.*|HikariCP-.*|postgresql-.*"
 			+ "|netty-(common|buffer|handler|resolver|resolver-dns|transport|transport-native-unix-common|codec-base"
@@ -76,7 +76,7 @@ final class StartUp implements Workload {
 	private void start(Session session, String contestant, EmbeddedPostgres server) {
 		boolean ours = !contestant.equals(SHEDLOCK);
 		session.redis().flush();
-		try (Jvm application = Jvm.start(classPath(ours ? STARTER : "shedlock-.*"),
+		try (Jvm application = Jvm.start(classPath(ours ? STARTER : "shedlock-(?!.*(mongo|jdbc|sql)).*"),
 				ours ? StarterApplication.class : ShedLockApplication.class, "--mode=" + contestant,
 				"--spring.main.banner-mode=off", "--spring.application.name=app", "--spring.data.redis.host=127.0.0.1",
 				"--spring.data.redis.port=" + session.redis().port(),

@@ -2,11 +2,13 @@ package org.lockspring.benchmarks;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.function.Function;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
 import org.lockspring.LockMode;
 
@@ -33,6 +35,7 @@ final class Targets {
 		targets.readers();
 		targets.waiting();
 		targets.otherStores();
+		targets.databases();
 		targets.wholeJob();
 		targets.costs();
 		targets.startUp(LockMode.EFFICIENCY.name());
@@ -118,7 +121,26 @@ final class Targets {
 		}
 	}
 
+	private void databases() {
+		for (DatabaseLocks database : DatabaseLocks.values()) {
+			for (DatabaseScenario scenario : DatabaseScenario.values()) {
+				double limit = (database.isSql() && scenario == DatabaseScenario.DELAYED_SEPARATE) ? 1.8 : 1;
+				add(database.id(), scenario.title(), true, limit, TIMES_BEST,
+						(results) -> againstTheFaster(results, database.id(), scenario.title()));
+			}
+		}
+	}
+
+	private static Optional<Measurement> againstTheFaster(Results results, String workload, String metric) {
+		return Stream.of(DatabaseContestants.SHEDLOCK, DatabaseContestants.REGISTRY)
+			.flatMap((other) -> results.find(workload, other.title(), metric).stream())
+			.max(Comparator.comparingDouble(Measurement::median))
+			.flatMap((faster) -> results.find(workload, DatabaseContestants.EFFICIENCY.title(), metric)
+				.map((ours) -> ours.dividedBy(faster)));
+	}
+
 	private void wholeJob() {
+		wholeJob(JobContestants.CORRECTNESS_TEMPLATE, JobContestants.REDISSON, 0.7, 0.7, 0.7, 0.7, 0.7, 0.7);
 		wholeJob(JobContestants.CORRECTNESS, JobContestants.REDISSON, 1.1, 1.3, 1.6, 1.0, 1.2, 1.2);
 		wholeJob(JobContestants.TRANSACTION, JobContestants.ADVISORY, 0.8, 0.8, 0.8, 0.95, 0.8, 0.95);
 		wholeJob(JobContestants.LOCKED_TRANSACTION, JobContestants.CORRECTNESS, 0.95, 0.95, 0.95, 0.95, 0.95, 0.95);

@@ -32,11 +32,8 @@ final class WholeJob implements Workload {
 
 	@Override
 	public void run(Session session) throws IOException {
-		try (EmbeddedPostgres server = start(); Jvm program = startProgram(session, server)) {
-			for (String line = program.await(); !line.isEmpty(); line = program.await()) {
-				String[] sample = line.split("\t", -1);
-				session.results().add(ID, sample[0], sample[1], sample[2], Double.parseDouble(sample[3]));
-			}
+		try (EmbeddedPostgres server = startDatabase(); Jvm program = startProgram(session, server)) {
+			program.awaitSamples(session.results(), ID);
 		}
 	}
 
@@ -51,7 +48,7 @@ final class WholeJob implements Workload {
 	 * server of the tests does not. Its data is not in the directory for temporary files,
 	 * which may be in memory.
 	 */
-	private static EmbeddedPostgres start() throws IOException {
+	static EmbeddedPostgres startDatabase() throws IOException {
 		Path output = Path.of(System.getProperty("benchmarks.output", "target"));
 		return EmbeddedPostgres.builder()
 			.setPort(FreePorts.next())

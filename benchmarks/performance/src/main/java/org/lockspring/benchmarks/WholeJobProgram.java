@@ -70,7 +70,7 @@ final class WholeJobProgram {
 			}
 			else {
 				warmUpAndMeasure();
-				tell(CONDITIONS, "mean delay", "ms", postgres.meanDelay());
+				Jvm.tell(CONDITIONS, "mean delay", "ms", postgres.meanDelay());
 			}
 			for (List<JobRunner> runners : List.of(this.direct, this.delayed)) {
 				runners.forEach(JobRunner::verify);
@@ -87,7 +87,7 @@ final class WholeJobProgram {
 			runner.runOne();
 			fewest = Math.min(fewest, postgres.roundTrips() - before);
 		}
-		tell(runner.contestant().title(), WholeJob.DATABASE_TRIPS, "per job", (double) fewest);
+		Jvm.tell(runner.contestant().title(), WholeJob.DATABASE_TRIPS, "per job", (double) fewest);
 	}
 
 	/** Only see that the contestants work, and lose no update. */
@@ -144,7 +144,7 @@ final class WholeJobProgram {
 				}
 			}
 			// More than a few percent means that the warm-up was too short
-			tell(CONDITIONS, "compilers busy", "% of the time",
+			Jvm.tell(CONDITIONS, "compilers busy", "% of the time",
 					(compilers.getTotalCompilationTime() - compiled) * 1e8 / (System.nanoTime() - start));
 			// Nobody always follows the same rival
 			Collections.reverse(this.direct);
@@ -155,15 +155,11 @@ final class WholeJobProgram {
 	private void measure(JobRunner runner, JobScenario scenario) throws Exception {
 		String title = runner.contestant().title();
 		if (scenario != JobScenario.WAITERS) {
-			tell(title, scenario.title(), "1/s", runner.measure(scenario, this.settings.time()));
+			Jvm.tell(title, scenario.title(), "1/s", runner.measure(scenario, this.settings.time()));
 		}
 		else if (runner.contestant().hasWaiters()) {
-			tell(title, scenario.title(), "x without them", runner.measureBesideWaiters(this.settings.time()));
+			Jvm.tell(title, scenario.title(), "x without them", runner.measureBesideWaiters(this.settings.time()));
 		}
-	}
-
-	private static void tell(String contestant, String metric, String unit, double sample) {
-		Jvm.tell(String.join("\t", contestant, metric, unit, String.valueOf(sample)));
 	}
 
 }
