@@ -111,7 +111,7 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 
 	private <T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
 		try (Connection connection = Routing.forWriting(obtainTargetDataSource()::getConnection)) {
-			JdbcSession session = new JdbcSession(this, JdbcSession.database(connection, this.tables), this.timeout);
+			JdbcSession session = JdbcSession.on(connection, this, this.tables, this.timeout);
 			boolean autoCommit = connection.getAutoCommit();
 			Integer networkTimeout = hasNetworkTimeout(session.database(), connection) ? connection.getNetworkTimeout()
 					: null;

@@ -1,11 +1,14 @@
 package org.lockspring.jdbc;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
+import org.lockspring.fencing.InnerCommits;
 import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
@@ -47,6 +50,23 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 			requireNewSnapshot(claim);
 		}
 		claim(claim, false);
+	}
+
+	/**
+	 * Claim a resource with one request, unless a newer holder has recorded a commit.
+	 * @return {@code false} if the claim was refused, or the database cannot do that
+	 */
+	boolean claimAndCheck(FenceClaim claim) {
+		SqlDialect dialect = this.session.dialect();
+		if (!dialect.has(SqlTrait.ABORTS_ON_ERROR) || dialect.text(SqlText.FENCE_CLAIM).isEmpty()) {
+			return false;
+		}
+		this.session.verifyServer();
+		FenceClaim inner = new FenceClaim(InnerCommits.of(claim.resource()), claim.token(), claim.namespace(), true);
+		Map<String, Object> row = new HashMap<>(row(claim));
+		row.put("inner", new SqlKey(inner.key()));
+		// The first statement cannot see what was committed while it waited for the row
+		return this.session.updateTwice("{fence_claim}", row) > 0;
 	}
 
 	/**

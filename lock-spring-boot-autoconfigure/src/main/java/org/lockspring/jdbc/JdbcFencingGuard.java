@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockUnavailableException;
@@ -20,6 +22,7 @@ import org.lockspring.fencing.InnerCommits;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
@@ -60,7 +63,8 @@ import org.springframework.util.function.ThrowingSupplier;
  *
  * @since 0.1.0
  */
-public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
+public final class JdbcFencingGuard
+		implements FencingGuard, CheckingGuard, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
 
 	/**
 	 * The default time for which the row of a lock remains after its last use.
@@ -270,6 +274,19 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 	@Override
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
 		claimInTransaction(this.dataSource, resource, token, hasRead);
+		return openClaim(resource, token);
+	}
+
+	/** For the library only. */
+	@Override
+	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
+		FenceTable found = this.table.obtain();
+		AtomicBoolean claimed = new AtomicBoolean();
+		useInTransaction(found, resource, () -> claimed.set(found.claimAndCheck(begin(resource, token))));
+		return claimed.get() ? openClaim(resource, token) : null;
+	}
+
+	private OpenClaim openClaim(String resource, FencingToken token) {
 		Connection connection = OpenTransaction.connection(this.dataSource);
 		return new OpenClaim() {
 
@@ -487,8 +504,12 @@ public final class JdbcFencingGuard implements FencingGuard, AutoCloseable, Bean
 
 	private void claimInTransaction(DataSource transaction, String resource, FencingToken token, boolean hasRead) {
 		FenceTable table = transaction.equals(this.dataSource) ? this.table.obtain() : table(transaction);
+		useInTransaction(table, resource, () -> table.claimInTransaction(begin(resource, token), hasRead));
+	}
+
+	private void useInTransaction(FenceTable table, String resource, Runnable statements) {
 		try {
-			use(table, () -> table.claimInTransaction(begin(resource, token), hasRead));
+			use(table, statements);
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
 			throw timedOut(resource, ex);

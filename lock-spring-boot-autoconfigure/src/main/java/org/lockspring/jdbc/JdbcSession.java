@@ -65,6 +65,9 @@ final class JdbcSession implements TransactionSession {
 	/** Whether the timeout also applies in a transaction that has a longer one. */
 	private final boolean strict;
 
+	/** {@code null} if the session is not limited to one connection. */
+	private @Nullable String url;
+
 	/** Create a session without a timeout. */
 	JdbcSession(DataSource dataSource, SqlDatabase database) {
 		this(dataSource, database, 0, false);
@@ -83,6 +86,14 @@ final class JdbcSession implements TransactionSession {
 		this.jdbc = new JdbcTemplate(dataSource);
 		this.jdbc.setQueryTimeout((this.timeout > 0) ? this.timeout : -1);
 		this.jdbc.setExceptionTranslator(this::translate);
+	}
+
+	/** Create a session for a data source that will only return one connection. */
+	static JdbcSession on(Connection connection, DataSource dataSource, LockTables tables, Duration timeout)
+			throws SQLException {
+		JdbcSession session = new JdbcSession(dataSource, database(connection, tables), timeout);
+		session.url = url(connection);
+		return session;
 	}
 
 	private static int seconds(Duration timeout) {
@@ -111,7 +122,11 @@ final class JdbcSession implements TransactionSession {
 
 	/** Return the URL of the connection, which may contain credentials. */
 	String url() {
-		return withConnection((connection) -> String.valueOf(connection.getMetaData().getURL()));
+		return (this.url != null) ? this.url : withConnection(JdbcSession::url);
+	}
+
+	private static String url(Connection connection) throws SQLException {
+		return String.valueOf(connection.getMetaData().getURL());
 	}
 
 	/** Called before a lock relies on the server, since a router can have several. */
@@ -173,6 +188,16 @@ final class JdbcSession implements TransactionSession {
 		return execute(sql, parameters, PreparedStatement::executeUpdate);
 	}
 
+	/** Send a statement twice in one batch, and return the second update count. */
+	int updateTwice(String sql, Map<String, ?> parameters) {
+		return execute(sql, parameters, (statement) -> {
+			statement.addBatch();
+			bind(statement, this.database.bind(sql, parameters));
+			statement.addBatch();
+			return statement.executeBatch()[1];
+		});
+	}
+
 	/** Insert a row, and return whether there was none with its key. */
 	boolean insertUnlessPresent(String sql, Map<String, ?> parameters) {
 		try {
@@ -187,15 +212,19 @@ final class JdbcSession implements TransactionSession {
 	<T> T execute(String sql, Map<String, ?> parameters, PreparedStatementCallback<T> callback) {
 		SqlDatabase.Bound bound = this.database.bind(sql, parameters);
 		return Objects.requireNonNull(this.jdbc.execute(bound.text(), (PreparedStatement statement) -> {
-			int index = 0;
-			for (Object value : bound.values()) {
-				bind(statement, ++index, value);
-			}
+			bind(statement, bound);
 			if (this.strict && statement.getQueryTimeout() > this.timeout && this.timeout > 0) {
 				statement.setQueryTimeout(this.timeout);
 			}
 			return EvictingPool.execute(statement, callback);
 		}));
+	}
+
+	private static void bind(PreparedStatement statement, SqlDatabase.Bound bound) throws SQLException {
+		int index = 0;
+		for (Object value : bound.values()) {
+			bind(statement, ++index, value);
+		}
 	}
 
 	private static void bind(PreparedStatement statement, int index, @Nullable Object value) throws SQLException {

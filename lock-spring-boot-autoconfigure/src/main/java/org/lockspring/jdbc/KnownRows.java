@@ -11,6 +11,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.RecentNames;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
@@ -36,7 +37,7 @@ final class KnownRows {
 	private static final String CREATE = "INSERT INTO lock_entry (name, owner, token, expires_at) "
 			+ "VALUES ({name}, :empty, 0, {now})";
 
-	private final RecentRows recent = new RecentRows();
+	private final RecentNames recent = new RecentNames();
 
 	private final OldRows oldRows = LockTable.oldRows();
 

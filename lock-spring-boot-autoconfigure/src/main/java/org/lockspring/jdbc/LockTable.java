@@ -1,13 +1,11 @@
 package org.lockspring.jdbc;
 
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -24,17 +22,20 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.BorrowedThread;
+import org.lockspring.internal.RecentNames;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.jdbc.EntryRow.Answer;
+import org.lockspring.jdbc.ReaderRows.Progress;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlKey;
-import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**
  * The table {@code lock_entry} of one database. It has a row for each lock, which expires
@@ -42,37 +43,9 @@ import org.springframework.dao.DataAccessException;
  */
 final class LockTable {
 
-	// Without the plain comparison, a database may scan the table and lock all rows
-	private static final String ROW = " WHERE name = :name AND name = {name}";
-
-	private static final String INSERT = "INSERT INTO lock_entry (name, owner, token, expires_at) "
-			+ "VALUES ({name}, :owner, {now} + :tokens, {now} + :ttl)";
-
-	// No assignment reads a column that another one changes. The database reports an
-	// overflow of the token
-	private static final String TAKE = "UPDATE lock_entry SET owner = :owner, expires_at = {now} + :ttl, "
-			+ "token = token + :increment" + ROW
-			+ " AND token = :token AND (expires_at <= {now} OR owner IN (:owner, :predecessor))";
-
-	private static final String OWN_ROW = ROW + " AND owner = :owner AND token = :token AND expires_at > {now}";
-
-	private static final String RENEW = "UPDATE lock_entry SET expires_at = {now} + :ttl" + OWN_ROW;
-
-	private static final String RELEASE = "UPDATE lock_entry SET expires_at = 0" + OWN_ROW;
-
-	// An operator may release the row of an instance that has seen a wider column
-	private static final String ABANDON = "UPDATE lock_entry SET expires_at = 0" + ROW
-			+ " AND owner IN (:owner, :text) AND expires_at > {now}";
-
-	private static final String RAISE = "UPDATE lock_entry SET token = :token" + ROW + " AND token < :token";
-
-	private static final String FIND = "SELECT owner, token, expires_at, {now} FROM lock_entry WHERE name = :name";
-
 	// The names are in the order of the primary key
 	private static final String FIND_ALL = "SELECT name, owner, token, expires_at - {now} FROM lock_entry "
 			+ "WHERE name >= :first AND name < :end AND expires_at > {now} ORDER BY name {limit}";
-
-	private static final Answer NO_ROW = new Answer(false, 0, 0, "");
 
 	private final DataSource target;
 
@@ -91,6 +64,15 @@ final class LockTable {
 
 	private final BlockedRequests blocked;
 
+	/**
+	 * The rows that this process has acquired, and that are probably free when it asks
+	 * again.
+	 */
+	private final RecentNames used = new RecentNames();
+
+	/** {@code null} if each thread must send its own releases. */
+	private final @Nullable ReleaseBatches releases;
+
 	/** {@code null} if the database has not answered yet. */
 	private volatile @Nullable SqlDatabase known;
 
@@ -107,6 +89,9 @@ final class LockTable {
 		this.direct = new EntryPath(this.database, "");
 		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout) : null;
 		this.blocked = new BlockedRequests(timeout);
+		// A wrapper may have to act on each calling thread, to return its idle connection
+		this.releases = (this.paths == null && !(connections instanceof DelegatingDataSource))
+				? new ReleaseBatches(this::releaseAll) : null;
 	}
 
 	/**
@@ -117,11 +102,11 @@ final class LockTable {
 	Acquisition acquire(LockAttempt attempt, String predecessor, boolean transferable) {
 		this.oldRows.use(attempt.name());
 		boolean reusable = transferable && this.paths == null;
-		AtomicBoolean tried = new AtomicBoolean();
+		Progress progress = new Progress();
 		Acquisition result;
 		try {
 			result = this.blocked.await(() -> tryOnce(this.direct, (session) -> attempt.shared()
-					? share(session, attempt, reusable, tried.getAndSet(true))
+					? share(session, attempt, reusable, progress)
 					: result(acquire(session, attempt, predecessor), attempt, tokens(session, attempt), reusable)));
 		}
 		catch (DataAccessException ex) {
@@ -149,32 +134,28 @@ final class LockTable {
 	}
 
 	private Acquisition result(Answer answer, LockAttempt attempt, int tokens, boolean transferable) {
-		return answer.granted ? new Acquisition.Granted(new Entry(this, attempt, answer.token, tokens, transferable))
-				: (answer.left > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left * 1000), answer.owner)
+		return answer.granted()
+				? new Acquisition.Granted(new Entry(this, attempt, answer.token(), tokens, transferable))
+				: (answer.left() > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left() * 1000), answer.owner())
 						: new Acquisition.Busy(null, null);
 	}
 
-	private Acquisition share(JdbcSession session, LockAttempt attempt, boolean transferable, boolean repeated) {
+	private Acquisition share(JdbcSession session, LockAttempt attempt, boolean transferable, Progress progress) {
 		prepare(session, attempt);
-		ReaderRows rows = rows(session, attempt, this.direct);
-		Acquisition result = rows
+		return rows(session, attempt, this.direct, progress)
 			.acquire(
 					(group) -> acquire(session,
 							new LockAttempt(attempt.name(), group, attempt.mode(), attempt.ttl(),
 									attempt.description()),
-							group).granted,
+							group)
+						.granted(),
 					(group) -> new Acquisition.Granted(new SharedRow(this, attempt, group, transferable)));
-		if (repeated && result instanceof Acquisition.Busy) {
-			// The earlier try may have written the reader's row
-			rows.release();
-		}
-		return result;
 	}
 
 	LockEntry reserve(LockAttempt attempt) {
 		return call("Lock " + attempt.description() + " could not be reserved", (session) -> {
 			prepare(session, attempt);
-			rows(session, attempt, this.direct).write();
+			rows(session, attempt, this.direct, new Progress()).write();
 			return new SharedRow(this, attempt, "", false);
 		});
 	}
@@ -182,18 +163,21 @@ final class LockTable {
 	CompletionStage<Ownership> update(LockAttempt attempt, String operation,
 			Function<ReaderRows, Ownership> statements) {
 		EntryPath path = pathOf(attempt);
-		return onOwnDatabase(attempt, () -> send(path, "Lock " + attempt.description() + " could not be " + operation,
-				(session) -> statements.apply(rows(session, attempt, path))));
+		return onOwnDatabase(attempt, () -> {
+			Progress progress = new Progress();
+			return send(path, "Lock " + attempt.description() + " could not be " + operation,
+					(session) -> statements.apply(rows(session, attempt, path, progress)));
+		});
 	}
 
-	private ReaderRows rows(JdbcSession session, LockAttempt attempt, EntryPath path) {
+	private ReaderRows rows(JdbcSession session, LockAttempt attempt, EntryPath path, Progress progress) {
 		return new ReaderRows(session, attempt, this.owners.fit(session, attempt.owner()), path,
-				(sql) -> limitWait(session, sql));
+				(sql) -> limitWait(session, sql), progress);
 	}
 
 	private Acquisition verify(EntryPaths paths, LockAttempt attempt, Acquisition granted) {
 		if (paths.isReachable(attempt,
-				(path) -> tryOnce(path, (session) -> find(path, session, row(session, attempt))).granted)) {
+				(path) -> tryOnce(path, (session) -> row(session, attempt, path).find()).granted())) {
 			return granted;
 		}
 		Report report = paths.unreachable(attempt);
@@ -224,43 +208,12 @@ final class LockTable {
 
 	private Answer acquire(JdbcSession session, LockAttempt attempt, String predecessor) {
 		prepare(session, attempt);
-		Map<String, Object> row = row(session, attempt);
-		row.put("ttl", micros(attempt.ttl()));
-		row.put("tokens", (long) attempt.tokens());
-		row.put("predecessor", this.owners.fit(session, predecessor));
-		String acquire = session.dialect().text(SqlText.ENTRY_ACQUIRE);
-		if (acquire.isEmpty()) {
-			// A second try usually finds the rival that has won the first
-			return readAndTake(session, row, attempt.tokens()).or(() -> readAndTake(session, row, attempt.tokens()))
-				.orElse(NO_ROW);
-		}
-		return session.query(limitWait(session, acquire), row)
-			.stream()
-			.findFirst()
-			.map((found) -> new Answer(found.number(0) == 1, found.number(1), found.number(2), found.text(3)))
-			.orElseGet(() -> find(this.direct, session, row).refused());
+		return row(session, attempt, this.direct).acquire(this.owners.fit(session, predecessor), this.used);
 	}
 
-	/**
-	 * Change the row unless its token has changed since it was read.
-	 * @return empty if another request was faster
-	 */
-	private Optional<Answer> readAndTake(JdbcSession session, Map<String, Object> row, int tokens) {
-		List<SqlRow> found = session.query(FIND, row);
-		if (found.isEmpty()) {
-			return session.insertUnlessPresent(limitWait(session, INSERT), row)
-					? Optional.of(find(this.direct, session, row)) : Optional.empty();
-		}
-		Answer before = answer(found.get(0), row);
-		boolean own = before.owner.equals(row.get("owner"));
-		if (before.left > 0 && !own && !before.owner.equals(row.get("predecessor"))) {
-			return Optional.of(before);
-		}
-		long increment = own ? 0 : Math.max(0, found.get(0).number(3) - before.token) + tokens;
-		row.put("token", before.token);
-		row.put("increment", increment);
-		return (session.update(limitWait(session, TAKE), row) > 0)
-				? Optional.of(new Answer(true, before.token + increment, 0, "")) : Optional.empty();
+	private EntryRow row(JdbcSession session, LockAttempt attempt, EntryPath path) {
+		return new EntryRow(session, attempt, this.owners.fit(session, attempt.owner()), path,
+				(sql) -> limitWait(session, sql));
 	}
 
 	List<StoredLock> findAll(String prefix, int limit) {
@@ -273,9 +226,33 @@ final class LockTable {
 			.toList();
 	}
 
-	private CompletionStage<Ownership> update(String sql, String operation, Entry entry, Duration ttl) {
-		EntryPath path = pathOf(entry.attempt);
-		return onOwnDatabase(entry.attempt, () -> update(path, sql, operation, entry, ttl));
+	private CompletionStage<Ownership> updateRow(LockAttempt attempt, String operation,
+			Function<EntryRow, Ownership> statements) {
+		EntryPath path = pathOf(attempt);
+		return onOwnDatabase(attempt, () -> send(path, "Lock " + attempt.description() + " could not be " + operation,
+				(session) -> statements.apply(row(session, attempt, path))));
+	}
+
+	private CompletionStage<Ownership> release(Entry entry) {
+		SqlDatabase kind = this.known;
+		try {
+			if (this.releases != null && kind != null && !kind.dialect().text(SqlText.ENTRY_RELEASE_ALL).isEmpty()
+					&& this.releases.release(entry)) {
+				return CompletableFuture.completedFuture(Ownership.HELD);
+			}
+		}
+		catch (DataAccessException ex) {
+			throw translate(ex, "Lock " + entry.attempt.description() + " could not be released");
+		}
+		return updateRow(entry.attempt, "released", (row) -> row.release(entry.token));
+	}
+
+	private boolean releaseAll(Supplier<List<Entry>> batch) {
+		return tryOnce(this.direct, (session) -> {
+			List<Entry> entries = batch.get();
+			return (entries.size() > 1) ? EntryRow.releaseAll(session, this.owners, entries)
+					: row(session, entries.get(0).attempt, this.direct).tryRelease(entries.get(0).token);
+		});
 	}
 
 	private CompletionStage<Ownership> onOwnDatabase(LockAttempt attempt,
@@ -294,23 +271,6 @@ final class LockTable {
 		return Objects.requireNonNullElse((this.paths != null) ? this.paths.of(attempt) : null, this.direct);
 	}
 
-	private CompletionStage<Ownership> update(EntryPath path, String sql, String operation, Entry entry, Duration ttl) {
-		return send(path, "Lock " + entry.attempt.description() + " could not be " + operation, (session) -> {
-			Map<String, Object> row = row(session, entry.attempt);
-			row.put("token", entry.token);
-			row.put("ttl", micros(ttl));
-			if (session.update(path.qualify(limitWait(session, sql)), row) > 0) {
-				return Ownership.HELD;
-			}
-			Answer found = find(path, session, row);
-			if (found.left <= 0) {
-				return Ownership.EXPIRED;
-			}
-			// A driver may not count a row that had the new value before
-			return (found.granted && found.token == entry.token) ? Ownership.HELD : Ownership.TAKEN;
-		});
-	}
-
 	/**
 	 * Release a lock that an attempt may have acquired although its answer was lost.
 	 * @return whether the attempt had acquired it
@@ -320,17 +280,14 @@ final class LockTable {
 			return update(attempt, "released", ReaderRows::release).thenApply(Ownership.HELD::equals);
 		}
 		EntryPath path = pathOf(attempt);
-		return send(path, "Lock " + attempt.description() + " could not be released", (session) -> {
-			Map<String, Object> row = row(session, attempt);
-			row.put("text", attempt.owner());
-			return session.update(path.qualify(limitWait(session, ABANDON)), row) > 0;
-		});
+		return send(path, "Lock " + attempt.description() + " could not be released",
+				(session) -> row(session, attempt, path).abandon());
 	}
 
 	/** Raise the token of a lock that was acquired before. */
 	CompletionStage<Integer> raise(String name, long token) {
 		return send(this.direct, "The token of '" + name + "' could not be raised", (session) -> session
-			.update(limitWait(session, RAISE), Map.of("name", new SqlKey(name), "token", token)));
+			.update(limitWait(session, EntryRow.RAISE), Map.of("name", new SqlKey(name), "token", token)));
 	}
 
 	/** Return the rows of locks that were neither acquired nor held for a time. */
@@ -340,7 +297,7 @@ final class LockTable {
 	}
 
 	static void deleteOld(AutoCommitDataSource database, OldRows rows, Duration retention) {
-		database.deleteOld(rows, Map.of("micros", micros(retention)));
+		database.deleteOld(rows, Map.of("micros", retention.toNanos() / 1000));
 	}
 
 	void deleteOld(Duration retention) {
@@ -392,45 +349,9 @@ final class LockTable {
 		return LockFailure.translate(ex, failure, this.known);
 	}
 
-	private static Answer find(EntryPath path, JdbcSession session, Map<String, Object> row) {
-		List<SqlRow> found = session.query(path.qualify(FIND), row);
-		return found.isEmpty() ? NO_ROW : answer(found.get(0), row);
-	}
-
-	private static Answer answer(SqlRow found, Map<String, Object> row) {
-		long left = found.number(2) - found.number(3);
-		return new Answer(found.text(0).equals(row.get("owner")), found.number(1), left, found.text(0));
-	}
-
-	private Map<String, Object> row(JdbcSession session, LockAttempt attempt) {
-		return new HashMap<>(Map.of("name", new SqlKey(attempt.shared() ? ReaderRows.name(attempt) : attempt.name()),
-				"owner", this.owners.fit(session, attempt.owner())));
-	}
-
-	private static long micros(Duration duration) {
-		return duration.toNanos() / 1000;
-	}
-
 	/**
-	 * The state of a lock.
-	 *
-	 * @param granted whether the lock belongs to the owner that sent the request
-	 * @param token the token, only known if it is granted
-	 * @param left the holder's remaining time in microseconds, at most zero if unknown
-	 * @param owner the owner of the row
-	 */
-	private record Answer(boolean granted, long token, long left, String owner) {
-
-		/** A row of the same owner is no grant, unless this request has written it. */
-		Answer refused() {
-			return new Answer(false, this.token, this.left, this.owner);
-		}
-
-	}
-
-	/**
-	 * A row that this process has written. Every statement compares the owner and the
-	 * token.
+	 * A row that this process has written. Every statement compares the owner, and the
+	 * token if it is known.
 	 *
 	 * @param token the token in the row, which is the last one of the entry
 	 * @param isTransferable whether the next caller uses the same database
@@ -446,12 +367,12 @@ final class LockTable {
 
 		@Override
 		public CompletionStage<Ownership> renew(Duration ttl) {
-			return this.table.update(RENEW, "extended", this, ttl);
+			return this.table.updateRow(this.attempt, "extended", (row) -> row.renew(this.token, ttl));
 		}
 
 		@Override
 		public CompletionStage<Ownership> release() {
-			return this.table.update(RELEASE, "released", this, Duration.ZERO);
+			return this.table.release(this);
 		}
 
 	}

@@ -52,7 +52,11 @@ final class ReaderRows {
 
 	private static final String HOLDER = COLUMNS + " WHERE name = :name" + VALID;
 
-	private static final String MEMBERS = COLUMNS + " WHERE name >= :first AND name < :end" + VALID;
+	private static final String MEMBERS = " WHERE name >= :first AND name < :end";
+
+	private static final String WRITERS = COLUMNS + MEMBERS + VALID;
+
+	private static final String LAST_EXPIRY = "SELECT COALESCE(MAX(expires_at), 0) FROM lock_entry" + MEMBERS;
 
 	private final JdbcSession session;
 
@@ -64,12 +68,15 @@ final class ReaderRows {
 
 	private final UnaryOperator<String> limitWait;
 
+	private final Progress progress;
+
 	/**
 	 * Prepare the statements.
 	 * @param owner the attempt's owner, as the table can store it
 	 */
-	ReaderRows(JdbcSession session, LockAttempt attempt, String owner, EntryPath path,
-			UnaryOperator<String> limitWait) {
+	ReaderRows(JdbcSession session, LockAttempt attempt, String owner, EntryPath path, UnaryOperator<String> limitWait,
+			Progress progress) {
+		this.progress = progress;
 		this.session = session;
 		this.attempt = attempt;
 		this.owner = owner;
@@ -96,8 +103,9 @@ final class ReaderRows {
 		// A caller that polls writes nothing
 		SqlRow holder = holder();
 		SqlRow obstacle = (holder != null && !isGroup(holder)) ? holder
-				: members("writer").stream().findFirst().orElse(null);
+				: members(WRITERS, "writer").stream().findFirst().orElse(null);
 		if (obstacle == null) {
+			this.progress.written = true;
 			write();
 			String own = LockBackend.READERS + (id(this.attempt).getMostSignificantBits() >>> 1);
 			for (int i = 0; i < TRIES && (holder == null || isGroup(holder)); i++) {
@@ -107,8 +115,11 @@ final class ReaderRows {
 				}
 				holder = holder();
 			}
-			release();
 			obstacle = holder;
+		}
+		if (this.progress.written) {
+			delete();
+			shortenGroup(null);
 		}
 		return (obstacle == null || isGroup(obstacle)) ? new Acquisition.Busy(null, null) : new Acquisition.Busy(
 				Duration.ofNanos((obstacle.number(2) - obstacle.number(3)) * 1000), obstacle.text(0));
@@ -135,13 +146,25 @@ final class ReaderRows {
 		if (!this.attempt.shared()) {
 			return delete() ? Ownership.HELD : Ownership.EXPIRED;
 		}
-		// After the deletion, another reader may end the group, and a writer may follow
-		SqlRow group = holder();
-		Ownership found = (delete() && isGroup(group)) ? Ownership.HELD : loss(group);
+		SqlRow group = null;
+		Ownership found = this.progress.found;
+		if (found == null) {
+			// After the deletion, another reader may end the group, and a writer may
+			// follow
+			group = holder();
+			found = (delete() && isGroup(group)) ? Ownership.HELD : loss(group);
+			this.progress.found = found;
+		}
+		shortenGroup(group);
+		return found;
+	}
+
+	/** End the group with its last reader. A new group may have counted this one. */
+	private void shortenGroup(@Nullable SqlRow known) {
+		SqlRow group = isGroup(known) ? known : holder();
 		for (int i = 0; i < TRIES && group != null && isGroup(group) && !shorten(group); i++) {
 			group = holder();
 		}
-		return found;
 	}
 
 	private boolean delete() {
@@ -150,7 +173,7 @@ final class ReaderRows {
 
 	/** Return {@code false} if the group has changed since it was read. */
 	private boolean shorten(SqlRow group) {
-		long last = members("reader").stream().mapToLong((reader) -> reader.number(2)).max().orElse(0);
+		long last = members(LAST_EXPIRY, "reader").get(0).number(0);
 		return last >= group.number(2) || this.session.update(sql(SHORTEN), Map.of("name",
 				new SqlKey(this.attempt.name()), "owner", group.text(0), "token", group.number(1), "last", last)) > 0;
 	}
@@ -174,8 +197,8 @@ final class ReaderRows {
 			.orElse(null);
 	}
 
-	private List<SqlRow> members(String kind) {
-		return this.session.query(this.path.qualify(MEMBERS),
+	private List<SqlRow> members(String query, String kind) {
+		return this.session.query(this.path.qualify(query),
 				SqlKey.range(StoredNames.beside(this.attempt.name(), kind)));
 	}
 
@@ -185,6 +208,20 @@ final class ReaderRows {
 
 	private static Map<String, Object> row(String name, String owner, Duration ttl) {
 		return Map.of("name", new SqlKey(name), "owner", owner, "ttl", ttl.toNanos() / 1000);
+	}
+
+	/**
+	 * What the earlier tries of one request have committed. A request begins again after
+	 * a blocked row or a serialization failure, possibly on another thread.
+	 */
+	static final class Progress {
+
+		/** Whether the reader's own row may exist. */
+		private volatile boolean written;
+
+		/** The state of the reader when its row was deleted. */
+		private volatile @Nullable Ownership found;
+
 	}
 
 }

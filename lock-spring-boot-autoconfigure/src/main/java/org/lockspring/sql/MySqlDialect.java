@@ -18,6 +18,13 @@ final class MySqlDialect extends InnoDbDialect {
 	 */
 	private static final List<String> PROBES = List.of("SET TRANSACTION READ WRITE", "SET @@transaction_read_only = 0");
 
+	// The derived table has one row, so MySQL reads it before it locks any other
+	private static final String RELEASE_ALL = """
+			UPDATE (SELECT COUNT(*) AS held FROM lock_entry FORCE INDEX (PRIMARY)
+				WHERE name IN ({names}) AND {own} AND expires_at > {now} FOR UPDATE NOWAIT) AS own
+			STRAIGHT_JOIN lock_entry FORCE INDEX (PRIMARY)
+			SET expires_at = 0 WHERE held = {rows} AND name IN ({names})""";
+
 	private volatile int acceptedProbe;
 
 	private final String noWait;
@@ -49,6 +56,7 @@ final class MySqlDialect extends InnoDbDialect {
 	@Override
 	public String text(SqlText text) {
 		return switch (text) {
+			case ENTRY_RELEASE_ALL -> (this.lookalike || !this.noWait.equals(" NOWAIT")) ? "" : RELEASE_ALL;
 			case FENCE_LOCK -> "{fence_insert}";
 			// Only a query can limit its own wait, and it would lock the gap of a new key
 			case WAIT_LIMIT -> "SELECT @@innodb_lock_wait_timeout, CEILING({millis} / 1000) FROM DUAL "

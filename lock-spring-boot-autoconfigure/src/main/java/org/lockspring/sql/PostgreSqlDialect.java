@@ -27,6 +27,12 @@ final class PostgreSqlDialect extends SqlDialect {
 			SELECT 0, token, expires_at - {now}, owner FROM lock_entry
 			WHERE name = :name AND NOT EXISTS (SELECT 1 FROM granted)""";
 
+	private static final String RELEASE_ALL = """
+			UPDATE lock_entry SET expires_at = 0
+			WHERE name IN ({names}) AND {rows} = (SELECT COUNT(*) FROM (
+				SELECT 1 FROM lock_entry WHERE name IN ({names}) AND {own} AND expires_at > {now}
+				FOR NO KEY UPDATE SKIP LOCKED) AS own)""";
+
 	// The setting applies to this statement alone. Zero would mean no limit
 	private static final String LOCK = """
 			WITH before AS (SELECT current_setting('lock_timeout') AS timeout)
@@ -89,6 +95,7 @@ final class PostgreSqlDialect extends SqlDialect {
 			// The planner scans a small table. Only an upsert always uses the index
 			case MAY_SCAN -> "current_setting('transaction_isolation') <> 'serializable'";
 			case ENTRY_ACQUIRE -> ACQUIRE;
+			case ENTRY_RELEASE_ALL -> RELEASE_ALL;
 			case ROW_LOCK -> LOCK;
 			case ROW_TRY_LOCK -> TRY_LOCK;
 			case FENCE_EXISTS -> "SELECT 1 WHERE to_regclass('lock_fence') IS NOT NULL";

@@ -188,7 +188,15 @@ public enum SqlText {
 	 * In place of {@link #HAS_NOT_WRITTEN}: returns rows whose last column changes when
 	 * the session writes. Optional.
 	 */
-	WRITE_COUNTERS("");
+	WRITE_COUNTERS(""),
+
+	/**
+	 * Releases <code>{rows}</code> entries of the backend 'jdbc' by setting
+	 * {@code expires_at} to 0. It changes nothing unless it can lock all of their rows
+	 * without waiting, and all are unexpired and fulfill the condition
+	 * <code>{own}</code>. <code>{names}</code> is the list of their names. Optional.
+	 */
+	ENTRY_RELEASE_ALL("");
 
 	private final String standard;
 

@@ -17,6 +17,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -88,6 +89,9 @@ final class Claim {
 	/** Whether the claim was the first statement of its transaction. */
 	private boolean first;
 
+	/** Whether the claim has already looked for the commits of newer holders. */
+	private boolean checked;
+
 	private volatile boolean completing;
 
 	private volatile Runnable repetition = () -> {
@@ -151,7 +155,12 @@ final class Claim {
 	private void claim(boolean hasRead) {
 		this.made = true;
 		try {
-			this.repetition = this.key.guard().claimInTransaction(this.key.resource(), this.key.token(), hasRead);
+			Runnable checking = (this.first && this.basis == Basis.CLAIMED
+					&& this.key.guard() instanceof CheckingGuard guard)
+							? guard.claimAndCheckCommits(this.key.resource(), this.key.token()) : null;
+			this.checked = checking != null;
+			this.repetition = (checking != null) ? checking
+					: this.key.guard().claimInTransaction(this.key.resource(), this.key.token(), hasRead);
 		}
 		catch (StaleFencingTokenException ex) {
 			this.refusal = ex;
@@ -208,7 +217,7 @@ final class Claim {
 			this.recordsFor = other;
 			this.key.guard().recordCommit(this.key.resource(), this.key.token());
 		}
-		else if (this.basis != Basis.NOTHING_READ) {
+		else if (this.basis != Basis.NOTHING_READ && !this.checked) {
 			this.key.guard().checkCommits(this.key.resource(), this.key.token());
 		}
 		complete();

@@ -187,7 +187,7 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 			for (String name : List.of("new-for-" + mode, "new-for-" + mode, "another-for-" + mode)) {
 				LockAttempt attempt = new LockAttempt(name, UUID.randomUUID().toString(), mode, TTL, "");
 				LockEntry lease = Entries.granted(backend, attempt);
-				assertThat(counted.andReset()).as("to acquire").hasSize(statementsToAcquire(used.add(name)));
+				assertThat(counted.andReset()).as("to acquire").hasSize(statementsToAcquire(mode, used.add(name)));
 				Entries.renew(lease, TTL);
 				assertThat(counted.andReset()).as("to renew").hasSize(1);
 				release(lease);
@@ -200,7 +200,7 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 	}
 
 	/** How many statements it takes to acquire a free lock. */
-	int statementsToAcquire(boolean newRow) {
+	int statementsToAcquire(LockMode mode, boolean newRow) {
 		return 1;
 	}
 

@@ -3,6 +3,7 @@ package org.lockspring.jdbc;
 import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Tag;
+import org.lockspring.LockMode;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.UsesServer;
 
@@ -21,8 +22,8 @@ class MySqlLockBackendTests extends JdbcLockBackendContract {
 	}
 
 	@Override
-	int statementsToAcquire(boolean newRow) {
-		return newRow ? 3 : 2;
+	int statementsToAcquire(LockMode mode, boolean newRow) {
+		return (newRow ? 2 : 1) + ((mode == LockMode.CORRECTNESS) ? 1 : 0);
 	}
 
 	@Override

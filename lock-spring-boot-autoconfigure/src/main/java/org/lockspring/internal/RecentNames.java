@@ -1,4 +1,4 @@
-package org.lockspring.jdbc;
+package org.lockspring.internal;
 
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -6,10 +6,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guesses whether a row exists, so that the cheapest statement can be tried first. It
- * remembers a fixed number of names, each for a minute.
+ * Guesses the state of a lock in its store, so that the cheapest request can be tried
+ * first. It remembers a fixed number of names, each for a minute.
  */
-final class RecentRows {
+public final class RecentNames {
 
 	private static final int SIZE = 4096;
 
@@ -17,13 +17,18 @@ final class RecentRows {
 
 	private final AtomicReferenceArray<@Nullable Seen> rows = new AtomicReferenceArray<>(SIZE);
 
-	boolean contains(String name) {
+	public boolean contains(String name) {
 		Seen seen = this.rows.get(slot(name));
 		return seen != null && seen.name().equals(name) && System.nanoTime() - seen.time() < LIFETIME;
 	}
 
-	void add(String name) {
+	public void add(String name) {
 		this.rows.set(slot(name), new Seen(name, System.nanoTime()));
+	}
+
+	/** Forget a name, and return whether it was known. */
+	public boolean remove(String name) {
+		return contains(name) && this.rows.getAndSet(slot(name), null) != null;
 	}
 
 	private static int slot(String name) {

@@ -1,0 +1,19 @@
+package org.lockspring.internal.transaction;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.fencing.FencingToken;
+
+/** A fencing guard that can save a request before the commit. */
+public interface CheckingGuard {
+
+	/**
+	 * Claim in the first statement of a transaction, and in the same request do what
+	 * {@link FencingGuard#checkCommits} does. The claim keeps other holders from
+	 * committing until the transaction ends.
+	 * @return {@code null} if the caller must claim and check in the ordinary way, which
+	 * also explains a refusal
+	 */
+	@Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token);
+
+}
