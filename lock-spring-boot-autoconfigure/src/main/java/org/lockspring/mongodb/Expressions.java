@@ -1,8 +1,10 @@
 package org.lockspring.mongodb;
 
-import java.util.List;
-
-import org.bson.Document;
+import org.bson.BsonArray;
+import org.bson.BsonDocument;
+import org.bson.BsonInt64;
+import org.bson.BsonString;
+import org.bson.BsonValue;
 
 /** Builds the expressions of an aggregation pipeline. */
 final class Expressions {
@@ -10,13 +12,19 @@ final class Expressions {
 	private Expressions() {
 	}
 
-	static Document call(String operator, Object... arguments) {
-		return new Document(operator, List.of(arguments));
+	/** Each argument is an expression, a long, or the name of a field or variable. */
+	static BsonDocument call(String operator, Object... arguments) {
+		BsonArray values = new BsonArray(arguments.length);
+		for (Object argument : arguments) {
+			values.add((argument instanceof String name) ? new BsonString(name)
+					: (argument instanceof Long number) ? new BsonInt64(number) : (BsonValue) argument);
+		}
+		return new BsonDocument(operator, values);
 	}
 
 	/** Without this, MongoDB reads a text that begins with $ as the name of a field. */
-	static Document literal(Object value) {
-		return new Document("$literal", value);
+	static BsonDocument literal(String text) {
+		return new BsonDocument("$literal", new BsonString(text));
 	}
 
 }

@@ -16,6 +16,12 @@ import com.mongodb.client.model.IndexModel;
 import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.Indexes;
 import com.mongodb.client.model.ReturnDocument;
+import org.bson.BsonArray;
+import org.bson.BsonDocument;
+import org.bson.BsonInt64;
+import org.bson.BsonObjectId;
+import org.bson.BsonString;
+import org.bson.BsonValue;
 import org.bson.Document;
 import org.bson.types.ObjectId;
 import org.lockspring.fencing.FencingToken;
@@ -23,6 +29,7 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.StoredOwner;
 
 import static org.lockspring.mongodb.Expressions.call;
+import static org.lockspring.mongodb.Expressions.literal;
 
 /**
  * The collection {@code lock_fence}, which has one document with the newest token of each
@@ -55,9 +62,10 @@ record FenceCollection(MongoDatabase database, Duration timeout, Duration retent
 	void claim(String resource, FencingToken token) {
 		// MongoDB skips an update that changes nothing, and does not lock its document
 		ObjectId claim = new ObjectId();
-		Document claimed = new Document("_id", "$_id").append("token", token.value())
-			.append("owner", new Document("$literal", stored(token.owner())))
-			.append("claim", claim)
+		BsonDocument claimed = new BsonDocument("_id", new BsonString("$_id"))
+			.append("token", new BsonInt64(token.value()))
+			.append("owner", literal(stored(token.owner())))
+			.append("claim", new BsonObjectId(claim))
 			.append("expiresAt", call("$max", "$expiresAt", call("$add", "$$NOW", this.retention.toMillis())));
 		Document newest = Objects.requireNonNull(documents().findOneAndUpdate(Filters.eq(stored(resource)),
 				List.of(new Document("$replaceWith", call("$cond", accepts(token), claimed, "$$ROOT"))),
@@ -70,12 +78,12 @@ record FenceCollection(MongoDatabase database, Duration timeout, Duration retent
 	}
 
 	/** Equal tokens belong to the same acquisition if one of them has no owner. */
-	private static Document accepts(FencingToken token) {
-		Document newest = call("$ifNull", "$token", 0L);
+	private static BsonValue accepts(FencingToken token) {
+		BsonValue newest = call("$ifNull", "$token", 0L);
 		if (token.owner().isEmpty()) {
 			return call("$lte", newest, token.value());
 		}
-		Document owners = new Document("$literal", List.of(stored(token.owner()), ""));
+		BsonValue owners = new BsonArray(List.of(literal(stored(token.owner())), literal("")));
 		return call("$or", call("$lt", newest, token.value()),
 				call("$and", call("$eq", newest, token.value()), call("$in", "$owner", owners)));
 	}

@@ -21,10 +21,16 @@ import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.Indexes;
 import com.mongodb.client.model.ReturnDocument;
 import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.result.UpdateResult;
+import org.bson.BsonDateTime;
+import org.bson.BsonDocument;
+import org.bson.BsonString;
+import org.bson.BsonValue;
 import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.internal.report.Reporter;
@@ -51,7 +57,15 @@ final class LockCollection {
 	static final String CREATE_INDEX = "db." + NAME + ".createIndex({ deleteAt: 1 }, { expireAfterSeconds: 0 })";
 
 	/** A missing field is less than any date. */
-	private static final Document HELD = call("$gt", "$expiresAt", "$$NOW");
+	private static final BsonValue HELD = call("$gt", "$expiresAt", "$$NOW");
+
+	private static final BsonValue FREE = call("$lte", "$expiresAt", "$$NOW");
+
+	private static final BsonValue NOW = new BsonString("$$NOW");
+
+	private static final BsonValue CLUSTER_TIME = call("$max", NOW, call("$toDate", "$$CLUSTER_TIME"));
+
+	private static final BsonValue TOKEN_TIME = call("$toDate", call("$toLong", call("$divide", "$token", 1000L)));
 
 	private static final Document FIELDS = new Document("owner", 1).append("token", 1)
 		.append("remaining", call("$subtract", "$expiresAt", "$$NOW"));
@@ -117,57 +131,71 @@ final class LockCollection {
 	/**
 	 * Acquire a lock if it is free, or belongs to the same owner or to a predecessor. The
 	 * condition is in the update: in the filter, a busy lock would be a duplicate key.
-	 * @return the holder afterwards
+	 * @return the holder afterwards; {@code null} if another one has already left
 	 */
-	StoredLock acquire(LockAttempt attempt, String predecessor, Deployment deployment) {
-		Document owner = literal(attempt.owner());
-		Document own = call("$eq", "$owner", owner);
-		Document available = call("$or", call("$not", HELD), own, call("$eq", "$owner", literal(predecessor)));
-		Object time = deployment.isStandalone() ? "$$NOW" : call("$max", "$$NOW", call("$toDate", "$$CLUSTER_TIME"));
-		Document next = call("$add", 1L, call("$max", "$token", call("$multiply", call("$toLong", time), 1000L)));
-		Document acquired = new Document("owner", owner).append("token", call("$cond", own, "$token", next))
-			.append("expiresAt", after(attempt.ttl()));
-		List<Bson> update = retained(new Document("$replaceWith",
+	@Nullable StoredLock acquire(LockAttempt attempt, String predecessor, Deployment deployment) {
+		BsonValue owner = literal(attempt.owner());
+		BsonValue own = call("$eq", "$owner", owner);
+		BsonValue available = predecessor.equals(attempt.owner()) ? call("$or", FREE, own)
+				: call("$or", FREE, own, call("$eq", "$owner", literal(predecessor)));
+		BsonValue time = deployment.isStandalone() ? NOW : CLUSTER_TIME;
+		BsonValue next = call("$add", 1L, call("$max", "$token", call("$multiply", call("$toLong", time), 1000L)));
+		// One stage is faster than two, but sees only the previous token. The next one is
+		// a microsecond later, or at the present time
+		BsonDocument acquired = new BsonDocument("owner", owner).append("token", call("$cond", own, "$token", next))
+			.append("expiresAt", after(attempt.ttl()))
+			.append("deleteAt", deletion(call("$add", time, attempt.ttl().toMillis() + 1)));
+		List<Bson> update = List.of(new BsonDocument("$replaceWith",
 				call("$cond", available, call("$mergeObjects", "$$ROOT", acquired), "$$ROOT")));
 		try {
-			return upsert(attempt.name(), update);
+			return upsert(attempt, update);
 		}
 		catch (MongoException ex) {
 			if (ErrorCategory.fromErrorCode(ex.getCode()) != ErrorCategory.DUPLICATE_KEY) {
 				throw ex;
 			}
 			// A rival has inserted the document. Not every server retries by itself
-			return upsert(attempt.name(), update);
+			return upsert(attempt, update);
 		}
 	}
 
-	private StoredLock upsert(String name, List<Bson> update) {
-		return stored(Objects.requireNonNull(write((documents) -> documents.findOneAndUpdate(Filters.eq(name), update,
-				new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER).projection(FIELDS)))));
+	/**
+	 * Only a busy lock is read: computing its remaining time would slow down every grant.
+	 */
+	private @Nullable StoredLock upsert(LockAttempt attempt, List<Bson> update) {
+		Bson id = Filters.eq(attempt.name());
+		if (attempt.mode() == LockMode.EFFICIENCY) {
+			UpdateResult result = write(
+					(documents) -> documents.updateOne(id, update, new UpdateOptions().upsert(true)));
+			return (result.getModifiedCount() > 0 || result.getUpsertedId() != null)
+					? new StoredLock(attempt.name(), attempt.owner(), null, null) : find(attempt.name());
+		}
+		StoredLock holder = stored(Objects.requireNonNull(write((documents) -> documents.findOneAndUpdate(id, update,
+				new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER)))));
+		return holder.owner().equals(attempt.owner()) ? holder : find(attempt.name());
 	}
 
 	/** Return whether the owner held the lock. */
 	boolean renew(String name, String owner, Duration ttl) {
-		return setExpiry(name, owner, after(ttl));
+		return write((documents) -> documents.updateOne(
+				Filters.and(Filters.eq(name), Filters.eq("owner", owner), Filters.expr(HELD)),
+				retained(new BsonDocument("expiresAt", after(ttl)))))
+			.getMatchedCount() > 0;
 	}
 
 	/** Return whether the owner held the lock. */
 	boolean release(String name, String owner) {
 		// Not the current time, or a clock that steps back would revive the lock
-		return setExpiry(name, owner, call("$toDate", 0L));
-	}
-
-	private boolean setExpiry(String name, String owner, Document expiry) {
-		return write((documents) -> documents.updateOne(
-				Filters.and(Filters.eq(name), Filters.eq("owner", owner), Filters.expr(HELD)),
-				retained(new Document("$set", new Document("expiresAt", expiry)))))
-			.getMatchedCount() > 0;
+		BsonValue expiry = call("$cond", call("$and", call("$eq", "$owner", literal(owner)), HELD), new BsonDateTime(0),
+				"$expiresAt");
+		List<Bson> update = List.of(new BsonDocument("$set", new BsonDocument("expiresAt", expiry)));
+		// A filter with only the id bypasses the query planner
+		return write((documents) -> documents.updateOne(Filters.eq(name), update)).getModifiedCount() > 0;
 	}
 
 	void raise(String name, long token) {
 		write((documents) -> documents.updateOne(Filters.eq(name),
-				retained(new Document("$set", new Document("token", call("$max", "$token", token)))),
-				new UpdateOptions().upsert(true)));
+				retained(new BsonDocument("token", call("$max", "$token", token))), new UpdateOptions().upsert(true)));
 	}
 
 	/** A server without a journal refuses the write concern before it writes. */
@@ -186,14 +214,18 @@ final class LockCollection {
 		}
 	}
 
+	/** Set fields, and then the time of the deletion. */
+	private List<Bson> retained(BsonDocument fields) {
+		return List.of(new BsonDocument("$set", fields),
+				new BsonDocument("$set", new BsonDocument("deleteAt", deletion("$expiresAt"))));
+	}
+
 	/**
-	 * Follow a change with the time of the deletion, which is after the expiry and the
-	 * token. It never moves back, because another instance may have a longer retention.
+	 * Return the time of the deletion, which is after the expiry and the token. It never
+	 * moves back, because another instance may have a longer retention.
 	 */
-	private List<Bson> retained(Document change) {
-		Document tokenTime = call("$toDate", call("$toLong", call("$divide", "$token", 1000L)));
-		Document deleteAt = call("$add", call("$max", "$expiresAt", tokenTime), this.retention.toMillis());
-		return List.of(change, new Document("$set", new Document("deleteAt", call("$max", "$deleteAt", deleteAt))));
+	private BsonValue deletion(Object expiry) {
+		return call("$max", "$deleteAt", call("$add", call("$max", expiry, TOKEN_TIME), this.retention.toMillis()));
 	}
 
 	@Nullable StoredLock find(String name) {
@@ -216,13 +248,13 @@ final class LockCollection {
 					.into(new ArrayList<>());
 	}
 
-	private static Document after(Duration ttl) {
+	private static BsonValue after(Duration ttl) {
 		// The clock has whole milliseconds, and a lock must not end early
 		return call("$add", "$$NOW", ttl.toMillis() + 1);
 	}
 
 	private static StoredLock stored(Document lock) {
-		// The response to a retried write may lack the computed field
+
 		return new StoredLock(lock.getString("_id"), lock.getString("owner"), lock.getLong("token"),
 				(lock.get("remaining") instanceof Long millis && millis > 0) ? Duration.ofMillis(millis) : null);
 	}

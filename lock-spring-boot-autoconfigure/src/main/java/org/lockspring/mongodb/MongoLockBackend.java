@@ -24,6 +24,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.TokenLimit;
+import org.lockspring.internal.RecentNames;
 import org.lockspring.internal.place.Places;
 import org.lockspring.internal.report.Reporter;
 
@@ -33,12 +34,13 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Locks in the collection {@code lock_entry} of a MongoDB database.
  * <p>
- * One request acquires a lock, and one releases it. Each goes to the primary with the
- * write concern {@code majority}, outside the caller's session and transaction. Only the
+ * One write acquires a lock, and one releases it. Each goes to the primary with the write
+ * concern {@code majority}, outside the caller's session and transaction. Only the
  * server's clock decides whether a lock has expired.
  * <p>
  * In a replica set, tokens increase as long as a majority keeps its data. On a standalone
@@ -60,6 +62,12 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 	 * {@code null} for the plain factory. Any other, even a subclass, may have tenants.
 	 */
 	private final @Nullable Places places;
+
+	/** That of the plain factory. Each new one has to look up its codecs again. */
+	private final SingletonSupplier<LockCollection> onlyCollection = SingletonSupplier.of(this::newCollection);
+
+	/** The locks that were busy at the latest attempt. */
+	private final RecentNames busy = new RecentNames();
 
 	/** The prepared databases, by name. A factory may have one for each tenant. */
 	private final Map<String, Deployment> prepared = new ConcurrentHashMap<>();
@@ -130,6 +138,10 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 
 	/** Return the collection of the calling thread. Does not connect. */
 	private LockCollection collection() {
+		return (this.places == null) ? this.onlyCollection.obtain() : newCollection();
+	}
+
+	private LockCollection newCollection() {
 		MongoDatabase database = database();
 		// That is how Spring Data binds a session, and it hides the target
 		if (AopUtils.isAopProxy(database)) {
@@ -193,8 +205,8 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 			return new Acquisition.Refused(ex);
 		}
 		try {
-			return answer(collection, attempt,
-					LockRequests.send(failure, () -> collection.acquire(attempt, predecessor, deployment)));
+			return LockRequests.send(failure,
+					() -> answer(collection, attempt, holder(collection, attempt, predecessor, deployment)));
 		}
 		catch (LockUnavailableException ex) {
 			if (!ex.isRetryable()) {
@@ -205,7 +217,26 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		}
 	}
 
-	private Acquisition answer(LockCollection collection, LockAttempt attempt, StoredLock holder) {
+	/**
+	 * A caller that polls only reads: even a write without a change waits for the
+	 * majority.
+	 */
+	private @Nullable StoredLock holder(LockCollection collection, LockAttempt attempt, String predecessor,
+			Deployment deployment) {
+		StoredLock holder = this.busy.remove(attempt.name()) ? collection.find(attempt.name()) : null;
+		if (holder == null || holder.owner().equals(attempt.owner()) || holder.owner().equals(predecessor)) {
+			holder = collection.acquire(attempt, predecessor, deployment);
+		}
+		if (holder != null && !holder.owner().equals(attempt.owner())) {
+			this.busy.add(attempt.name());
+		}
+		return holder;
+	}
+
+	private Acquisition answer(LockCollection collection, LockAttempt attempt, @Nullable StoredLock holder) {
+		if (holder == null) {
+			return new Acquisition.Busy(null, null);
+		}
 		if (!holder.owner().equals(attempt.owner())) {
 			return new Acquisition.Busy(holder.remaining(), holder.owner());
 		}
