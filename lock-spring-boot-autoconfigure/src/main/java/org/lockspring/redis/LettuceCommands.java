@@ -90,6 +90,12 @@ final class LettuceCommands extends LockCommands {
 		return mayBlock ? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get) : command.get();
 	}
 
+	@Override
+	<T> CompletableFuture<T> after(long pause, Supplier<CompletableFuture<T>> command) {
+		return CompletableFuture.completedFuture(command)
+			.thenComposeAsync(Supplier::get, CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS));
+	}
+
 	private static boolean isOpen(@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands) {
 		return commands instanceof AbstractRedisAsyncCommands<byte[], byte[]> known && known.getConnection().isOpen();
 	}

@@ -6,6 +6,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 import org.springframework.data.redis.connection.RedisConnection;
@@ -24,6 +26,14 @@ import org.springframework.data.redis.core.types.Expiration;
  * This class works with any client and blocks until Redis has answered.
  */
 class LockCommands {
+
+	/**
+	 * The pauses during the migration of a slot, in milliseconds. Together they last a
+	 * second.
+	 */
+	private static final long FIRST_PAUSE = 2;
+
+	private static final long LAST_PAUSE = 512;
 
 	private final RedisConnectionFactory connectionFactory;
 
@@ -62,9 +72,9 @@ class LockCommands {
 		byte[][] bytes = new byte[keysAndArgs.length][];
 		Arrays.setAll(bytes, (i) -> bytes(keysAndArgs[i]));
 		boolean known = this.cached.contains(script);
-		CompletableFuture<T> answer = call(() -> evaluate(script, known, keys, bytes))
+		CompletableFuture<T> answer = untilMigrated(() -> evaluate(script, known, keys, bytes), FIRST_PAUSE)
 			.exceptionallyCompose((ex) -> RedisFailure.UNKNOWN_SCRIPT.isIn(ex)
-					? afterAnswer(() -> call(() -> evaluate(script, false, keys, bytes)))
+					? afterAnswer(() -> untilMigrated(() -> evaluate(script, false, keys, bytes), FIRST_PAUSE))
 					: CompletableFuture.failedFuture(ex));
 		return known ? answer : answer.thenApply((result) -> {
 			this.cached.add(script);
@@ -74,6 +84,21 @@ class LockCommands {
 
 	/** Send a command from the thread that has received the answer to an earlier one. */
 	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
+		return command.get();
+	}
+
+	/**
+	 * The clients follow a slot that has moved, but do not repeat a command while it
+	 * moves.
+	 */
+	private <T> CompletableFuture<T> untilMigrated(Supplier<CompletableFuture<T>> command, long pause) {
+		return call(command).exceptionallyCompose((ex) -> (pause <= LAST_PAUSE && RedisFailure.MIGRATING.isIn(ex))
+				? after(pause, () -> untilMigrated(command, 2 * pause)) : CompletableFuture.failedFuture(ex));
+	}
+
+	/** Send a command after a pause in milliseconds. */
+	<T> CompletableFuture<T> after(long pause, Supplier<CompletableFuture<T>> command) {
+		LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pause));
 		return command.get();
 	}
 

@@ -40,6 +40,12 @@ enum RedisFailure {
 
 	UNKNOWN_SCRIPT("^NOSCRIPT", null),
 
+	/**
+	 * The slot is moving to another node, and some keys of a script are not where it
+	 * runs.
+	 */
+	MIGRATING("^TRYAGAIN", null),
+
 	READ_ONLY("READONLY You can't write", null),
 
 	CROSS_SLOT("CROSSSLOT|(?:same|different) (?:hash)?slot", null),
