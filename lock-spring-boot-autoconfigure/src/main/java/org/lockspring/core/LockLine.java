@@ -46,14 +46,6 @@ class LockLine {
 
 	private static final long NEVER = Long.MAX_VALUE;
 
-	/** The smallest and the largest pause between two requests for a busy lock. */
-	private static final long MIN_PAUSE = Duration.ofMillis(10).toNanos();
-
-	private static final long MAX_PAUSE = Duration.ofMillis(200).toNanos();
-
-	/** Signals may be lost, so a caller that relies on them still asks sometimes. */
-	private static final long MAX_PAUSE_WITH_SIGNALS = Duration.ofMillis(800).toNanos();
-
 	/** Without it, failing renewals would follow each other ever faster near the end. */
 	private static final long MIN_RENEWAL_PAUSE = Duration.ofMillis(1).toNanos();
 
@@ -91,7 +83,7 @@ class LockLine {
 	/** When to ask again, in {@link State#WAITING}. */
 	private long retryAt;
 
-	private long pause = MIN_PAUSE;
+	private final Backoff backoff = new Backoff();
 
 	/** Whether it is known that the lock is held or the store unavailable. */
 	private boolean answered;
@@ -347,6 +339,7 @@ class LockLine {
 	private void ask(Caller caller, @Nullable Hold replaced) {
 		LockRequest request = caller.request();
 		this.state = State.ASKING;
+		this.rules.streaks().asking(this.name, this.now);
 		this.signalled = false;
 		this.releasing = hasSentRelease();
 		int tokens = (this.rules.batches() && this.queue.size() > 1)
@@ -364,6 +357,7 @@ class LockLine {
 			granted(request, granted.entry(), answered.sentAt());
 		}
 		else if (answered.answer() instanceof Busy busy) {
+			this.backoff.busy(busy.owner(), answered.sentAt(), this.now);
 			busy(busy, request.replaced());
 		}
 		else if (answered.answer() instanceof Acquisition.Refused refused) {
@@ -397,6 +391,7 @@ class LockLine {
 			}
 			if (request.replaced() == null) {
 				this.fairness.acquired(this.now);
+				this.rules.streaks().granted(this.name, sentAt, this.now);
 			}
 			hold(attempt, entry, entry.fencingToken(), batch, sentAt, end);
 		}
@@ -429,9 +424,11 @@ class LockLine {
 			this.state = hasSentRelease() ? State.ASKING : State.FREE;
 			return;
 		}
+
 		pause(null);
 		if (answer.retryAfter() != null) {
-			this.retryAt = Math.min(this.retryAt, this.now + Math.max(answer.retryAfter().toNanos(), MIN_PAUSE / 10));
+			this.retryAt = Math.min(this.retryAt,
+					this.now + Math.max(answer.retryAfter().toNanos(), Backoff.MIN_PAUSE / 10));
 		}
 	}
 
@@ -460,15 +457,18 @@ class LockLine {
 		this.answered = true;
 		this.failure = reason;
 		this.state = State.WAITING;
+		if (reason != null) {
+			this.backoff.unavailable();
+		}
+		long pause = this.backoff.next(this.now, this.signalsWork);
 		this.retryAt = this.now + (this.signalled ? this.fairness.handicap(this.now)
-				: (long) (this.pause * (1 + this.rules.random().getAsDouble()) / 2));
-		this.pause = Math.min(2 * this.pause, this.signalsWork ? MAX_PAUSE_WITH_SIGNALS : MAX_PAUSE);
+				: (long) (pause * (1 + this.rules.random().getAsDouble()) / 2));
 	}
 
 	private void signal() {
 		this.signalled = true;
 		this.signalsWork = true;
-		this.pause = MAX_PAUSE_WITH_SIGNALS;
+		this.backoff.signalled();
 		if (this.state == State.WAITING && this.answered) {
 			this.retryAt = Math.min(this.retryAt, this.now + this.fairness.handicap(this.now));
 		}
@@ -488,7 +488,7 @@ class LockLine {
 		this.shares.add(share);
 		this.failure = null;
 		this.busy = null;
-		this.pause = MIN_PAUSE;
+		this.backoff.reset();
 		free();
 	}
 
@@ -566,7 +566,7 @@ class LockLine {
 		this.failure = null;
 		this.busy = null;
 		this.state = State.HELD;
-		this.pause = MIN_PAUSE;
+		this.backoff.reset();
 		this.renewals = 0;
 		this.confirmed = 0;
 		this.shortestLost = null;
@@ -598,6 +598,9 @@ class LockLine {
 			this.hold = null;
 			release(held.attempt(), held.entry());
 			free();
+			if (!held.attempt().shared()) {
+				this.rules.streaks().released(this.name, this.now);
+			}
 			if (!this.queue.isEmpty() && this.fairness.isExhausted(this.now)) {
 				this.state = State.WAITING;
 				this.retryAt = this.now + this.fairness.yieldToOthers(this.now, this.rules.random().getAsDouble());
@@ -817,6 +820,19 @@ class LockLine {
 		return false;
 	}
 
+	/**
+	 * Releases are repeated one at a time. Each request that times out adds one, so
+	 * together they would keep an overloaded store from recovering.
+	 */
+	private boolean isRepeatingRelease() {
+		for (Removal removal : this.removals) {
+			if (removal.sent && removal.repeated) {
+				return true;
+			}
+		}
+		return false;
+	}
+
 	private void released(Event.Released released) {
 		this.removals.removeIf((removal) -> removal.attempt.equals(released.attempt())
 				&& removal.isDoneAfter(released.gone(), this.now));
@@ -846,6 +862,7 @@ class LockLine {
 			refuseOverdue();
 		}
 		mediate();
+		pauseAfterStreak();
 		if (this.queue.isEmpty()) {
 			this.earliestDeadline = NEVER;
 			if (this.state == State.WAITING || this.state == State.FREE) {
@@ -857,8 +874,10 @@ class LockLine {
 		else if (this.state == State.FREE || (this.state == State.WAITING && this.now >= retryTime())) {
 			ask(this.queue.element(), null);
 		}
+		boolean repeating = isRepeatingRelease();
 		for (Removal removal : this.removals) {
-			if (this.now >= removal.dueAt()) {
+			if (this.now >= removal.dueAt(repeating)) {
+				repeating |= removal.repeated;
 				removal.sent = true;
 				removal.sentAt = this.now;
 				removal.kept = null;
@@ -866,6 +885,17 @@ class LockLine {
 			}
 		}
 		listen();
+	}
+
+	private void pauseAfterStreak() {
+		if (this.answered || this.queue.isEmpty() || (this.state != State.FREE && this.state != State.WAITING)) {
+			return;
+		}
+		long end = this.rules.streaks().pauseEnd(this.name);
+		if (end > this.now) {
+			this.retryAt = (this.state == State.WAITING) ? Math.max(this.retryAt, end) : end;
+			this.state = State.WAITING;
+		}
 	}
 
 	/** A caller without time left does not wait for the turn of other processes. */
@@ -942,8 +972,9 @@ class LockLine {
 		else if (this.state == State.WAITING) {
 			time = Math.min(time, retryTime());
 		}
+		boolean repeating = isRepeatingRelease();
 		for (Removal removal : this.removals) {
-			time = Math.min(time, removal.dueAt());
+			time = Math.min(time, removal.dueAt(repeating));
 		}
 		return time;
 	}
@@ -1153,8 +1184,15 @@ class LockLine {
 	 * @param owners creates the identities of holders
 	 * @param random returns numbers from 0 to 1
 	 * @param batches whether the store issues several tokens with one request
+	 * @param streaks how the process has recently used its locks
 	 */
-	record Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random, boolean batches) {
+	record Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random, boolean batches,
+			Streaks streaks) {
+
+		Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random, boolean batches) {
+			this(limits, owners, random, batches, new Streaks());
+		}
+
 	}
 
 	/**
@@ -1193,6 +1231,8 @@ class LockLine {
 
 		private boolean sent = true;
 
+		private boolean repeated;
+
 		private long sentAt;
 
 		private long retryAt;
@@ -1214,13 +1254,14 @@ class LockLine {
 		 * Return when to send the release. If it overtook a request to keep the entry,
 		 * the answer to that would tell the holder that it had lost the lock.
 		 */
-		long dueAt() {
-			return (this.sent || !this.prolonging.isEmpty()) ? NEVER : this.retryAt;
+		long dueAt(boolean repeating) {
+			return (this.sent || (this.repeated && repeating) || !this.prolonging.isEmpty()) ? NEVER : this.retryAt;
 		}
 
 		boolean isDoneAfter(@Nullable Boolean gone, long now) {
 			long elapsed = now - this.since;
 			this.sent = false;
+			this.repeated = true;
 			this.retryAt = now + Math.max(MIN_PAUSE, Math.min(MAX_PAUSE, elapsed / 2));
 			return gone != null && (gone || this.sentAt - this.since > this.attempt.ttl().toNanos());
 		}

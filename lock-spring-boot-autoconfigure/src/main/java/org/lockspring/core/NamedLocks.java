@@ -36,8 +36,9 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * <li>{@link LockKeyException} if the key is blank, or the name is blank or longer than
  * 180 bytes in UTF-8</li>
  * <li>{@link IllegalArgumentException} if the ttl is not within 10 ms to 365 days</li>
- * <li>{@link LockUnavailableException} if the store did not answer. The request may have
- * taken effect, and is safe to repeat</li>
+ * <li>{@link LockUnavailableException} if the store did not answer. The request is safe
+ * to repeat. It may have taken effect, or do so later: a late release can end the next
+ * lock of the same name</li>
  * <li>{@link InvalidLockDefinitionException} if the store has no named locks</li>
  * </ul>
  *

@@ -125,7 +125,7 @@ class SharedLocksTests {
 		assertThat(lock.writeLock().tryLock()).isTrue();
 		assertThat(lock.readLock().tryLock()).isTrue();
 		lock.writeLock().unlock();
-		assertThat(this.other.isLocked("prices")).isTrue();
+		assertThat(this.other.tryAcquire(READ)).as("another reader after a downgrade").isEmpty();
 		lock.readLock().unlock();
 		assertThat(this.other.isLocked("prices")).isFalse();
 	}
