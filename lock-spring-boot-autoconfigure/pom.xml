@@ -618,6 +618,7 @@
 							<includes>
 								<include>org/lockspring/LockBackendContract.class</include>
 								<include>org/lockspring/LockBackendSteps.class</include>
+								<include>org/lockspring/NamedLockContract.class</include>
 								<include>org/lockspring/SharedCounter.class</include>
 								<include>org/lockspring/SharedLockContract.class</include>
 								<include>org/lockspring/testing/Entries.class</include>

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -133,6 +134,12 @@ public abstract class LockBackendContract extends SharedLockContract {
 			.containsExactlyInAnyOrder(namespace + "a}", namespace + "b}", namespace + "żółw / ~ 🔒}"));
 		assertThat(backend().findAll(namespace, 2)).hasSize(2);
 		assertThat(backend().find(namespace + "released}")).isNull();
+	}
+
+	@Test
+	@Tag("slow")
+	void busyInstancesDoNotStarveAnother() throws Exception {
+		assertThirdInstanceGetsIn(false);
 	}
 
 	@Test

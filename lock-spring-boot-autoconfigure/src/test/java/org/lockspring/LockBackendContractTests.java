@@ -78,7 +78,7 @@ class LockBackendContractTests {
 		LauncherDiscoveryRequest request = LauncherDiscoveryRequestBuilder.request()
 			.selectors((defect == Defect.NONE) ? DiscoverySelectors.selectClass(DefectiveContract.class)
 					: method(defect.caughtBy()))
-			// They skip themselves, because this backend has no shared locks
+			// They skip themselves, because this backend has no shared or named locks
 			.filters((PostDiscoveryFilter) (test) -> FilterResult.includedIf(!isOfSharedLocks(test)))
 			.configurationParameter("junit.jupiter.conditions.deactivate", "org.junit.*DisabledCondition")
 			.build();
@@ -90,7 +90,7 @@ class LockBackendContractTests {
 
 	private static boolean isOfSharedLocks(TestDescriptor test) {
 		return test.getSource().orElse(null) instanceof MethodSource source
-				&& source.getJavaMethod().getDeclaringClass() == SharedLockContract.class;
+				&& source.getJavaMethod().getDeclaringClass().isAssignableFrom(SharedLockContract.class);
 	}
 
 	private static MethodSelector method(String name) {

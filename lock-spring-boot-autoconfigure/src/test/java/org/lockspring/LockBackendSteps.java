@@ -3,6 +3,14 @@ package org.lockspring;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Acquisition;
@@ -26,6 +34,9 @@ import static org.awaitility.Awaitility.await;
 abstract class LockBackendSteps {
 
 	static final Duration LONG = LongTtl.VALUE;
+
+	/** {@code -Dtest.waiters=12} makes the test for starvation stricter. */
+	private static final int WAITERS = Integer.getInteger("test.waiters", 2);
 
 	final String id = UUID.randomUUID().toString();
 
@@ -138,6 +149,53 @@ abstract class LockBackendSteps {
 			.withTtl(ttl)
 			.withAutoRenew(false)
 			.withWaitTime(Duration.ofMinutes(1));
+	}
+
+	/** Run some work on several threads, and throw the failure of any. */
+	static void together(int count, IntConsumer work) throws Exception {
+		ExecutorService threads = Executors.newCachedThreadPool();
+		try {
+			for (Future<Object> thread : threads.invokeAll(
+					IntStream.range(0, count).mapToObj((i) -> Executors.callable(() -> work.accept(i))).toList())) {
+				thread.get();
+			}
+		}
+		finally {
+			threads.shutdownNow();
+		}
+	}
+
+	/**
+	 * Let four threads of two instances take the lock in a loop, for 50 ms each. A third
+	 * instance must get it within 100 of their turns, each time that it asks.
+	 */
+	void assertThirdInstanceGetsIn(boolean shared) throws Exception {
+		LockRequest request = request(LockMode.EFFICIENCY, LONG);
+		Semaphore turns = new Semaphore(0);
+		AtomicBoolean ended = new AtomicBoolean();
+		try (LockTemplate one = template(); LockTemplate two = template(); LockTemplate third = template()) {
+			together(5, (thread) -> {
+				try {
+					for (int i = 0; thread == 4 && i < WAITERS; i++) {
+						turns.drainPermits();
+						turns.acquireUninterruptibly(2);
+						int waited = third.execute(request.withShared(shared), (lease) -> turns.availablePermits());
+						assertThat(waited).as("turns of the other instances").isLessThanOrEqualTo(100);
+					}
+					while (thread < 4 && !ended.get() && turns.availablePermits() <= 100) {
+						((thread < 2) ? one : two).execute(request, (lease) -> {
+							turns.release();
+							LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+							return true;
+						});
+					}
+				}
+				finally {
+					ended.set(true);
+					turns.release(2);
+				}
+			});
+		}
 	}
 
 	static Ownership release(LockEntry lease) {

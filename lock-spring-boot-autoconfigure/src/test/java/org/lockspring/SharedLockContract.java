@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -26,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 /** The part of {@link LockBackendContract} for stores with shared locks. */
-abstract class SharedLockContract extends LockBackendSteps {
+abstract class SharedLockContract extends NamedLockContract {
 
 	@ParameterizedTest
 	@EnumSource
@@ -128,6 +129,34 @@ abstract class SharedLockContract extends LockBackendSteps {
 		finally {
 			threads.shutdownNow();
 		}
+	}
+
+	@Test
+	@Tag("slow")
+	void busyWritersDoNotStarveAReader() throws Exception {
+		assumeShared();
+		assertThirdInstanceGetsIn(true);
+	}
+
+	@Test
+	@Tag("slow")
+	void readersThatCompeteAreNeitherLostNorLeftBehind() throws Exception {
+		assumeShared();
+		AtomicInteger granted = new AtomicInteger();
+		together(threads() + 1, (thread) -> {
+			for (int round = 0; round < rounds(); round++) {
+				Entries.ifFree(backend(), (thread == 0) ? attempt(LockMode.EFFICIENCY, LONG) : reader(LONG))
+					.ifPresent((entry) -> {
+						granted.incrementAndGet();
+						assertThat(Entries.renew(entry, LONG)).isEqualTo(Ownership.HELD);
+						assertThat(release(entry)).isEqualTo(Ownership.HELD);
+					});
+			}
+		});
+		assertThat(granted).hasPositiveValue();
+		// A reader that was left behind would prolong the next group
+		release(acquire(reader(LONG)));
+		acquire(attempt(LockMode.EFFICIENCY, LONG));
 	}
 
 	private int countOverlaps(boolean shared, AtomicInteger inside) throws InterruptedException {

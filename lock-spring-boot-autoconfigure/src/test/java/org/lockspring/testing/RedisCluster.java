@@ -3,6 +3,7 @@ package org.lockspring.testing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -139,6 +140,24 @@ public final class RedisCluster implements AutoCloseable {
 			replica.await(Duration.ofMinutes(1), () -> replica.info("role").equals("master")
 					|| System.nanoTime() - start > Duration.ofSeconds(10).toNanos());
 		}
+	}
+
+	/**
+	 * Move the slot of a key to another node. Each key moves by itself, and a pause
+	 * follows, so that clients meet the keys of one lock on two nodes.
+	 */
+	public void migrate(String key, RedisServer from, RedisServer to) {
+		String slot = String.valueOf(from.command("CLUSTER", "KEYSLOT", key));
+		String target = String.valueOf(to.command("CLUSTER", "MYID"));
+		to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", String.valueOf(from.command("CLUSTER", "MYID")));
+		from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target);
+		while (from.command("CLUSTER", "GETKEYSINSLOT", slot, "1") instanceof List<?> keys && !keys.isEmpty()) {
+			from.command("MIGRATE", to.host(), String.valueOf(to.port()), String.valueOf(keys.get(0)), "0", "60000");
+			LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+		}
+		Stream.concat(Stream.of(to, from), this.nodes.stream())
+			.distinct()
+			.forEach((node) -> node.command("CLUSTER", "SETSLOT", slot, "NODE", target));
 	}
 
 	/** Remove all keys on all nodes. */
