@@ -2,6 +2,7 @@ package org.lockspring.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -28,13 +29,14 @@ public final class FaultProxy implements AutoCloseable {
 
 	private final Set<ProxiedConnection> connections = ConcurrentHashMap.newKeySet();
 
-	private final ServerSocket listener = FreePorts.listen();
+	private final ServerSocket listener;
 
 	private final String targetHost;
 
 	private volatile int targetPort;
 
-	private FaultProxy(String targetHost, int targetPort) {
+	private FaultProxy(ServerSocket listener, String targetHost, int targetPort) {
+		this.listener = listener;
 		this.targetHost = targetHost;
 		this.targetPort = targetPort;
 	}
@@ -46,7 +48,26 @@ public final class FaultProxy implements AutoCloseable {
 	 * @return a proxy that accepts connections
 	 */
 	public static FaultProxy to(String host, int port) {
-		FaultProxy proxy = new FaultProxy(host, port);
+		return start(new FaultProxy(FreePorts.listen(), host, port));
+	}
+
+	/**
+	 * Start a proxy on the server's own port, for clients that learn that port from a
+	 * server.
+	 * @param address another loopback address than 127.0.0.1
+	 * @param port the server's port on 127.0.0.1
+	 * @return a proxy that accepts connections
+	 */
+	public static FaultProxy beside(InetAddress address, int port) {
+		try {
+			return start(new FaultProxy(new ServerSocket(port, 50, address), "127.0.0.1", port));
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
+	}
+
+	private static FaultProxy start(FaultProxy proxy) {
 		Thread thread = new Thread(proxy::accept, "proxy-accept");
 		thread.setDaemon(true);
 		thread.start();
@@ -79,7 +100,7 @@ public final class FaultProxy implements AutoCloseable {
 	}
 
 	public String host() {
-		return "127.0.0.1";
+		return this.listener.getInetAddress().getHostAddress();
 	}
 
 	public int port() {

@@ -28,7 +28,9 @@ public final class MongoServer implements AutoCloseable {
 
 	private final int port = FreePorts.next();
 
-	private final ServerProcess process;
+	private final List<String> command;
+
+	private volatile ServerProcess process;
 
 	private final MongoClient client;
 
@@ -42,6 +44,7 @@ public final class MongoServer implements AutoCloseable {
 				"127.0.0.1", "--port", String.valueOf(this.port), "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25",
 				"--setParameter", "enableTestCommands=1"));
 		command.addAll(List.of(options));
+		this.command = command;
 		this.process = ServerProcess.start(this.directory, command);
 		await(() -> this.process.log().contains("Waiting for connections"));
 		this.client = MongoClients
@@ -86,7 +89,8 @@ public final class MongoServer implements AutoCloseable {
 		return startReplicaSet(size, List.of());
 	}
 
-	private static List<MongoServer> startReplicaSet(int size, List<String> launcher) {
+	/** Start a replica set whose members are run by another program. */
+	public static List<MongoServer> startReplicaSet(int size, List<String> launcher) {
 		List<MongoServer> servers = new ArrayList<>();
 		List<Document> members = new ArrayList<>();
 		for (int i = 0; i < size; i++) {
@@ -122,6 +126,20 @@ public final class MongoServer implements AutoCloseable {
 	/** Kill the process with signal 9. */
 	public void kill() {
 		this.process.kill();
+	}
+
+	/** Start the process again with its data, and do not wait for it. */
+	public void restart() {
+		this.process = ServerProcess.start(this.directory, this.command);
+	}
+
+	/** Stop the process with SIGSTOP. */
+	public void pause() {
+		this.process.signal("STOP");
+	}
+
+	public void resume() {
+		this.process.signal("CONT");
 	}
 
 	public boolean isPrimary() {

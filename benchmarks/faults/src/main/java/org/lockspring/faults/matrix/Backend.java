@@ -13,7 +13,7 @@ import org.lockspring.faults.nemesis.Nemesis;
 public enum Backend {
 
 	/** One Redis, or its standby. */
-	REDIS(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.CONNECTIONS_KILLED))),
+	REDIS(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.CONNECTIONS_KILLED))),
 
 	/**
 	 * The same, with the fenced data in MySQL, under the faults that produce stale
@@ -23,8 +23,8 @@ public enum Backend {
 			Nemesis.CONNECTIONS_KILLED, Nemesis.PARTITION, Nemesis.LATE_REPLIES, Nemesis.COMBINED)),
 
 	/** Three independent servers of Redis. */
-	REDLOCK(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.CONNECTIONS_KILLED, Nemesis.STORE_FAILOVER,
-			Nemesis.STORE_EMPTY_CLOCK_BACK))),
+	REDLOCK(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.CONNECTIONS_KILLED,
+			Nemesis.STORE_FAILOVER, Nemesis.STORE_EMPTY_CLOCK_BACK))),
 
 	/**
 	 * One etcd. Its clock cannot be stepped: it asks the kernel without the C library.
@@ -33,6 +33,9 @@ public enum Backend {
 
 	/** One ZooKeeper. */
 	ZOOKEEPER(ofAnyStore()),
+
+	/** A replica set of three, whose majority keeps its data. */
+	MONGODB(ofReplicaSet()),
 
 	/**
 	 * PostgreSQL, which has the resources too. Empty means that the rows of the locks are
@@ -63,14 +66,22 @@ public enum Backend {
 	}
 
 	private static Set<Nemesis> ofAnyDatabase() {
-		return EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_FAILOVER, Nemesis.STORE_TRUNCATED,
-				Nemesis.STORE_CLOCK_AHEAD, Nemesis.STORE_CLOCK_BACK, Nemesis.STORE_EMPTY_CLOCK_BACK,
-				Nemesis.SCRIPT_FLUSH, Nemesis.CLIENT_PAUSE, Nemesis.MEMORY_FULL));
+		return EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.STORE_FAILOVER,
+				Nemesis.STORE_TRUNCATED, Nemesis.STORE_CLOCK_AHEAD, Nemesis.STORE_CLOCK_BACK,
+				Nemesis.STORE_EMPTY_CLOCK_BACK, Nemesis.SCRIPT_FLUSH, Nemesis.CLIENT_PAUSE, Nemesis.MEMORY_FULL));
 	}
 
 	private static Set<Nemesis> ofAnyStore() {
 		Set<Nemesis> nemeses = ofAnyDatabase();
 		nemeses.remove(Nemesis.CONNECTIONS_KILLED);
+		return nemeses;
+	}
+
+	private static Set<Nemesis> ofReplicaSet() {
+		Set<Nemesis> nemeses = ofAnyStore();
+		nemeses.remove(Nemesis.STORE_EMPTY);
+		nemeses.add(Nemesis.STORE_FAILOVER);
+		nemeses.add(Nemesis.STORE_ELECTION);
 		return nemeses;
 	}
 

@@ -42,6 +42,7 @@ public record Expectations(Set<Promise> broken, String reason) {
 						? new Expectations(EXCLUSION_AND_TOKENS,
 								"the counter starts over, so applications reject its tokens until they restart")
 						: EVERYTHING;
+			case MONGODB -> EVERYTHING;
 			case JDBC -> (nemesis == Nemesis.STORE_EMPTY)
 					? new Expectations(EXCLUSION, "the entry is lost; tokens continue from the database's clock")
 					: EVERYTHING;

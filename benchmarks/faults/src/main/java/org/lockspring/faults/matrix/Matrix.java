@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.lockspring.faults.checker.Promise;
 import org.lockspring.faults.nemesis.Nemesis;
 import org.lockspring.faults.worker.Assignment;
+import org.lockspring.faults.workload.Editors;
 import org.lockspring.faults.workload.Guard;
 import org.lockspring.faults.workload.Pace;
 import org.lockspring.faults.workload.Rush;
@@ -60,8 +61,12 @@ public final class Matrix {
 			case TRANSACTION -> Assignment.IN_TRANSACTIONS;
 			case TRANSACTION_MARIADB, TRANSACTION_MYSQL -> Assignment.AFTER_DEADLOCKS;
 			case TRANSACTION_H2 -> Assignment.WITHOUT_SAVEPOINTS;
-			case REDIS, REDIS_MYSQL, JDBC ->
-				Stream.of(Assignment.ALL, Assignment.SHARED, List.of(Rush.NAME)).flatMap(List::stream).toList();
+			case REDIS, REDIS_MYSQL,
+					JDBC ->
+				Stream.of(Assignment.ALL, Assignment.SHARED, List.of(Rush.NAME, Editors.NAME))
+					.flatMap(List::stream)
+					.toList();
+			case MONGODB -> Stream.of(Assignment.ALL, List.of(Editors.NAME)).flatMap(List::stream).toList();
 			default -> Assignment.ALL;
 		};
 	}
@@ -103,6 +108,11 @@ public final class Matrix {
 						Promise.ONE_VALID_HOLDER, "the leader is notified only after its ttl"),
 				control(Backend.REDIS, "readers-other-key", "control-other-key", Guard.NONE, Assignment.SHARED,
 						Nemesis.WORKER_STALL, Promise.ONE_VALID_HOLDER, "readers lock another key than writers"),
+				control("release-by-any-name", "control-any-name", Guard.NONE, Editors.NAME, Nemesis.WORKER_STALL,
+						Promise.ONE_VALID_HOLDER, "a late user releases the named lock of the next one"),
+				control(Backend.MONGODB, "unreplicated-write", "control-unreplicated", Guard.NONE,
+						List.of(Editors.NAME), Nemesis.STORE_FAILOVER, Promise.ONE_VALID_HOLDER,
+						"a lock is granted before a majority has it"),
 				control("plain-incr", "control-incr", Guard.NONE, "tickets", Nemesis.STORE_EMPTY, Promise.TOKENS_UNIQUE,
 						"INCR in a store that forgets"));
 	}

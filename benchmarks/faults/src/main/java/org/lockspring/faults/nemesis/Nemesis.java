@@ -50,6 +50,9 @@ public enum Nemesis {
 	/** The standby, which lacks the newest writes, takes the place of the store. */
 	STORE_FAILOVER((arena, fault) -> arena.store().lag(), (arena, fault) -> arena.store().failOver(), 0.2, 0.5),
 
+	/** Another member becomes the primary, and the former one keeps running. */
+	STORE_ELECTION((arena, fault) -> arena.store().stepDown(), Hit.NOTHING, 0),
+
 	/** The wall clock of a store steps ahead. */
 	STORE_CLOCK_AHEAD((arena, fault) -> arena.store().step(fault.target(), Duration.ofHours(1)), Hit.NOTHING, 0),
 

@@ -75,6 +75,13 @@ public interface Store extends AutoCloseable {
 	}
 
 	/**
+	 * Let the members elect another primary, while all of them are running.
+	 */
+	default void stepDown() {
+		throw new UnsupportedOperationException();
+	}
+
+	/**
 	 * Let what is granted from now on not reach the standby.
 	 */
 	default void lag() {

@@ -23,6 +23,7 @@ public final class Stores {
 			case REDLOCK -> new RedlockStore();
 			case ETCD -> new EtcdStore();
 			case ZOOKEEPER -> new ZooKeeperStore();
+			case MONGODB -> new MongoStore();
 			case JDBC -> new JdbcStore(resources);
 			case TRANSACTION, TRANSACTION_MARIADB, TRANSACTION_MYSQL, TRANSACTION_H2 -> new TransactionStore(resources);
 		};

@@ -2,6 +2,8 @@ package org.lockspring.faults.workload;
 
 import java.util.List;
 
+import org.lockspring.core.NamedLocks;
+
 /**
  * A way to run a body under locks: ours, one with a mistake, or another library's.
  */
@@ -33,6 +35,15 @@ public interface Locking {
 	 */
 	default void share(String key, Body body) throws Exception {
 		throw new UnsupportedOperationException("There are no shared locks");
+	}
+
+	/**
+	 * Return the named locks.
+	 * @param configured those that the starter has configured
+	 * @return those, or others with a mistake
+	 */
+	default NamedLocks named(NamedLocks configured) {
+		return configured;
 	}
 
 	/**
