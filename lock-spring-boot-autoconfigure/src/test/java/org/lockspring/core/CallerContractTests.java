@@ -281,8 +281,8 @@ class CallerContractTests {
 	private void advance(Duration duration) {
 		this.time.advance(duration);
 		soon().until(() -> {
-			// A blocking caller runs its tasks itself, so they are not counted
-			if (this.caller == Caller.BLOCKING) {
+			// These callers run their tasks themselves, so they are not counted
+			if (this.caller == Caller.BLOCKING || this.caller == Caller.FUTURE) {
 				new LockstepTime.Follower(this.callerThread, () -> this.begun.isDone() || this.outcome.isDone())
 					.settle();
 			}
