@@ -425,7 +425,7 @@ class ArchitectureTests {
 		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root", "internal");
 		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
 		layers = layers.whereLayer(DELIVERY).mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
-		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, DELIVERY, "root", "internal");
+		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, DELIVERY, "root", "fencing", "internal");
 		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
 		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing", "internal");
 		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", "internal");

@@ -424,7 +424,6 @@ class LockLine {
 			this.state = hasSentRelease() ? State.ASKING : State.FREE;
 			return;
 		}
-
 		pause(null);
 		if (answer.retryAfter() != null) {
 			this.retryAt = Math.min(this.retryAt,

@@ -168,12 +168,12 @@ final class EntryRow {
 	}
 
 	/** Release all entries or none, and return which of the two has happened. */
-	static boolean releaseAll(JdbcSession session, OwnerColumn owners, List<LockTable.Entry> entries) {
+	static boolean releaseAll(JdbcSession session, OwnerColumn owners, List<Written> entries) {
 		Map<String, Object> values = new HashMap<>(Map.of("rows", entries.size()));
 		StringJoiner names = new StringJoiner(", ");
 		StringJoiner own = new StringJoiner(" OR ");
 		for (int i = 0; i < entries.size(); i++) {
-			LockTable.Entry entry = entries.get(i);
+			Written entry = entries.get(i);
 			String number = String.valueOf(i);
 			values.put("name" + number, new SqlKey(entry.attempt().name()));
 			values.put("owner" + number, owners.fit(session, entry.attempt().owner()));
@@ -211,6 +211,11 @@ final class EntryRow {
 
 	private String sql(String update) {
 		return this.path.qualify(this.limitWait.apply(update));
+	}
+
+	/** The row of an attempt, with the token that its {@link Answer} had. */
+	record Written(LockAttempt attempt, long token) {
+
 	}
 
 	/**

@@ -27,6 +27,7 @@ import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.EntryRow.Answer;
+import org.lockspring.jdbc.EntryRow.Written;
 import org.lockspring.jdbc.ReaderRows.Progress;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
@@ -237,7 +238,7 @@ final class LockTable {
 		SqlDatabase kind = this.known;
 		try {
 			if (this.releases != null && kind != null && !kind.dialect().text(SqlText.ENTRY_RELEASE_ALL).isEmpty()
-					&& this.releases.release(entry)) {
+					&& this.releases.release(new Written(entry.attempt, entry.token))) {
 				return CompletableFuture.completedFuture(Ownership.HELD);
 			}
 		}
@@ -247,11 +248,11 @@ final class LockTable {
 		return updateRow(entry.attempt, "released", (row) -> row.release(entry.token));
 	}
 
-	private boolean releaseAll(Supplier<List<Entry>> batch) {
+	private boolean releaseAll(Supplier<List<Written>> batch) {
 		return tryOnce(this.direct, (session) -> {
-			List<Entry> entries = batch.get();
+			List<Written> entries = batch.get();
 			return (entries.size() > 1) ? EntryRow.releaseAll(session, this.owners, entries)
-					: row(session, entries.get(0).attempt, this.direct).tryRelease(entries.get(0).token);
+					: row(session, entries.get(0).attempt(), this.direct).tryRelease(entries.get(0).token());
 		});
 	}
 

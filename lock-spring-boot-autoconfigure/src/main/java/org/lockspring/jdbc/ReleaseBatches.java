@@ -8,6 +8,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.jdbc.EntryRow.Written;
 
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessResourceFailureException;
@@ -23,7 +24,7 @@ final class ReleaseBatches {
 	/** Each size is another prepared statement. */
 	private static final int MAX_SIZE = 16;
 
-	private final Predicate<Supplier<List<LockTable.Entry>>> send;
+	private final Predicate<Supplier<List<Written>>> send;
 
 	/** The batch that still waits for its connection. */
 	private @Nullable Batch open;
@@ -36,7 +37,7 @@ final class ReleaseBatches {
 	 * @param send gets a connection, then asks for the entries, and releases all of them;
 	 * or none if it returns {@code false}
 	 */
-	ReleaseBatches(Predicate<Supplier<List<LockTable.Entry>>> send) {
+	ReleaseBatches(Predicate<Supplier<List<Written>>> send) {
 		this.send = send;
 	}
 
@@ -45,7 +46,7 @@ final class ReleaseBatches {
 	 * @return {@code false} if nothing has changed, and the caller must release it alone
 	 * @throws DataAccessException if the database has not answered
 	 */
-	boolean release(LockTable.Entry entry) {
+	boolean release(Written entry) {
 		if (!this.accepted) {
 			return false;
 		}
@@ -67,7 +68,7 @@ final class ReleaseBatches {
 		}
 	}
 
-	private synchronized Batch join(LockTable.Entry entry, Batch own) {
+	private synchronized Batch join(Written entry, Batch own) {
 		Batch batch = (this.open != null && this.open.entries.size() < MAX_SIZE) ? this.open : own;
 		batch.entries.add(entry);
 		this.open = batch;
@@ -93,7 +94,7 @@ final class ReleaseBatches {
 		}
 	}
 
-	private synchronized List<LockTable.Entry> close(Batch batch) {
+	private synchronized List<Written> close(Batch batch) {
 		if (batch.equals(this.open)) {
 			this.open = null;
 		}
@@ -102,7 +103,7 @@ final class ReleaseBatches {
 
 	private static final class Batch {
 
-		final List<LockTable.Entry> entries = new ArrayList<>();
+		final List<Written> entries = new ArrayList<>();
 
 		final CompletableFuture<Boolean> released = new CompletableFuture<>();
 

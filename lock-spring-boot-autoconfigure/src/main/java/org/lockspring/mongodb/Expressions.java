@@ -12,7 +12,7 @@ final class Expressions {
 	private Expressions() {
 	}
 
-	/** Each argument is an expression, a long, or the name of a field or variable. */
+	/** Each argument is a BSON value, a long, or the name of a field or variable. */
 	static BsonDocument call(String operator, Object... arguments) {
 		BsonArray values = new BsonArray(arguments.length);
 		for (Object argument : arguments) {
