@@ -24,9 +24,9 @@ public final class TestJvm implements AutoCloseable {
 
 	private final ServerProcess process;
 
-	private TestJvm(@Nullable SteppedClock clock, List<String> options, String classPath, Class<?> program,
+	private TestJvm(List<String> launcher, List<String> options, String classPath, Class<?> program,
 			List<String> arguments) {
-		List<String> command = new ArrayList<>((clock != null) ? clock.command() : List.of());
+		List<String> command = new ArrayList<>(launcher);
 		// Boot looks for a compose file wherever its support is there, except in tests
 		command.addAll(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
 				"-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Dspring.docker.compose.enabled=false"));
@@ -43,7 +43,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(Class<?> program, String... arguments) {
-		return new TestJvm(null, List.of(), CLASS_PATH, program, List.of(arguments));
+		return new TestJvm(List.of(), List.of(), CLASS_PATH, program, List.of(arguments));
 	}
 
 	/**
@@ -57,7 +57,7 @@ public final class TestJvm implements AutoCloseable {
 		String classPath = Arrays.stream(CLASS_PATH.split(File.pathSeparator))
 			.filter((entry) -> !entry.endsWith(".jar") || libraries.test(Path.of(entry).getFileName().toString()))
 			.collect(Collectors.joining(File.pathSeparator));
-		return new TestJvm(null, List.of(), classPath, program, List.of(arguments));
+		return new TestJvm(List.of(), List.of(), classPath, program, List.of(arguments));
 	}
 
 	/**
@@ -68,7 +68,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(String classPath, Class<?> program, List<String> arguments) {
-		return new TestJvm(null, List.of("-XX:+UseSerialGC"), classPath, program, arguments);
+		return new TestJvm(List.of(), List.of("-XX:+UseSerialGC"), classPath, program, arguments);
 	}
 
 	/**
@@ -81,7 +81,22 @@ public final class TestJvm implements AutoCloseable {
 	 */
 	public static TestJvm start(@Nullable SteppedClock clock, List<String> options, Class<?> program,
 			List<String> arguments) {
-		return new TestJvm(clock, options, CLASS_PATH, program, arguments);
+		return new TestJvm(launcher(clock), options, CLASS_PATH, program, arguments);
+	}
+
+	/**
+	 * Start a JVM in its own session, which gets its own share of the processors on
+	 * Linux.
+	 */
+	public static TestJvm startInOwnSession(@Nullable SteppedClock clock, List<String> options, Class<?> program,
+			List<String> arguments) {
+		List<String> launcher = new ArrayList<>(List.of("setsid"));
+		launcher.addAll(launcher(clock));
+		return new TestJvm(launcher, options, CLASS_PATH, program, arguments);
+	}
+
+	private static List<String> launcher(@Nullable SteppedClock clock) {
+		return (clock != null) ? clock.command() : List.of();
 	}
 
 	/**

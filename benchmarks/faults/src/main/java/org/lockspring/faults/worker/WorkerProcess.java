@@ -38,7 +38,8 @@ public final class WorkerProcess implements AutoCloseable {
 
 	private TestJvm launch() {
 		this.files.forget(this.name);
-		return TestJvm.start(this.clock, OPTIONS, WorkerApplication.class, this.arguments);
+		// Among the busy threads of the others, it could take minutes to start
+		return TestJvm.startInOwnSession(this.clock, OPTIONS, WorkerApplication.class, this.arguments);
 	}
 
 	/** Stop all of its threads. */
