@@ -3,10 +3,12 @@ package org.lockspring.testing;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
 
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * With {@code -Dtest.sample=<seed>}, runs one in {@value #PARTS} classes of slow tests.
@@ -47,7 +49,16 @@ public final class SlowTestSample implements ExecutionCondition {
 					|| context.getTestMethod().filter((method) -> method.isAnnotationPresent(Test.class)).isPresent();
 			return single ? context.getUniqueId() : "";
 		}
+		// A class that is skipped would also skip its nested classes, which belong to
+		// other samples
+		if (context.getTestMethod().isEmpty() && context.getTestClass().filter(SlowTestSample::hasNested).isPresent()) {
+			return "";
+		}
 		return context.getTags().contains("slow") ? context.getTestClass().map(Class::getName).orElse("") : "";
+	}
+
+	private static boolean hasNested(Class<?> type) {
+		return !ReflectionSupport.findNestedClasses(type, (inner) -> inner.isAnnotationPresent(Nested.class)).isEmpty();
 	}
 
 	private static boolean isRequired(Class<?> type) {

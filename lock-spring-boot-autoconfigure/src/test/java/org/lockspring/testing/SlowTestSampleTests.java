@@ -3,6 +3,7 @@ package org.lockspring.testing;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,16 @@ class SlowTestSampleTests {
 		assertThat(ran).filteredOn("fast"::equals).hasSize(SlowTestSample.PARTS);
 		assertThat(ran).filteredOn((test) -> !test.equals("fast"))
 			.containsExactlyInAnyOrder("slow", "case 1", "case 2", "case 3", "single");
+	}
+
+	@Test
+	void consecutiveSeedsRunEachNestedClassOnce() {
+		ran.clear();
+		for (int seed = 0; seed < SlowTestSample.PARTS; seed++) {
+			run(String.valueOf(seed), false, Outer.class, Store.class);
+		}
+		assertThat(ran).filteredOn((test) -> !test.equals("contract"))
+			.containsExactlyInAnyOrder("outer", "first", "second");
 	}
 
 	@Test
@@ -80,6 +91,36 @@ class SlowTestSampleTests {
 		@Tag("slow")
 		void slow() {
 			ran.add("slow");
+		}
+
+	}
+
+	@Tag("slow")
+	static class Outer {
+
+		@Test
+		void outer() {
+			ran.add("outer");
+		}
+
+		@Nested
+		class First {
+
+			@Test
+			void first() {
+				ran.add("first");
+			}
+
+		}
+
+		@Nested
+		class Second {
+
+			@Test
+			void second() {
+				ran.add("second");
+			}
+
 		}
 
 	}
