@@ -122,6 +122,9 @@ class OnceSnapshotTests {
 		@CsvSource({ "jdbc, 0", "jdbc, 3", "jdbc, 30", "transaction, 3" })
 		void runningJobDoesNotBlockItsNeighbors(String backend, int earlierRuns) {
 			Methods methods = instance(backend).methods();
+			// A page split spreads a row lock to the gap beside it, which is a documented
+			// limit. The rows of other tests would fill the first page
+			this.observer.execute("TRUNCATE TABLE lock_run");
 			List<String> keys = List.of(newKey(), newKey(), newKey());
 			for (int day = 1; day <= earlierRuns; day++) {
 				Instant begin = Instant.now().truncatedTo(ChronoUnit.DAYS).minus(Duration.ofDays(day + 2));
