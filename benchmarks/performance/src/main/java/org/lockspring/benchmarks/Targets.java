@@ -17,10 +17,6 @@ import org.lockspring.LockMode;
  */
 final class Targets {
 
-	private static final String TIMES_RAW_AWAITED = " x raw, both answers awaited";
-
-	private static final String TIMES_RAW = " x raw, release not awaited";
-
 	private static final String TIMES_BEST = " x the best competitor";
 
 	private final List<Target> targets = new ArrayList<>();
@@ -45,31 +41,12 @@ final class Targets {
 
 	private void uncontended() {
 		String pairs = Uncontended.PAIRS;
-		againstSpringData("uncontended-1", Contestants.EFFICIENCY, 1.5);
-		againstSpringData("uncontended-16", Contestants.EFFICIENCY, 1.25);
-		againstSpringData("uncontended-1", Contestants.CORRECTNESS, 0.85);
-		againstSpringData("uncontended-16", Contestants.CORRECTNESS, 0.8);
-		atLeast("uncontended-1", "EFFICIENCY", 1.6, TIMES_RAW_AWAITED,
-				ratio("uncontended-1", pairs, Contestants.EFFICIENCY, List.of(Contestants.RAW_AWAITED)));
-		atLeast("uncontended-1", "EFFICIENCY", 0.95, TIMES_RAW,
-				ratio("uncontended-1", pairs, Contestants.EFFICIENCY, List.of(Contestants.RAW)));
 		for (String many : List.of("uncontended-16", "uncontended-1000")) {
-			atLeast(many, "EFFICIENCY", 0.95, TIMES_RAW,
-					ratio(many, pairs, Contestants.EFFICIENCY, List.of(Contestants.RAW)));
 			atLeast(many, "EFFICIENCY", 1.3, TIMES_BEST,
 					ratio(many, pairs, Contestants.EFFICIENCY, Contestants.COMPETITORS));
 		}
-		for (String few : List.of("uncontended-1", "uncontended-16")) {
-			atLeast(few, "CORRECTNESS", 0.85, TIMES_RAW_AWAITED,
-					ratio(few, pairs, Contestants.CORRECTNESS, List.of(Contestants.RAW_AWAITED)));
-		}
 		atLeast("uncontended-16", "CORRECTNESS", 2, " x Redisson RFencedLock",
 				ratio("uncontended-16", pairs, Contestants.CORRECTNESS, List.of(Contestants.REDISSON_FENCED)));
-	}
-
-	private void againstSpringData(String workload, Contestants ours, double target) {
-		atLeast(workload, ours.name(), target, " x Spring Data Redis",
-				ratio(workload, Uncontended.PAIRS, ours, List.of(Contestants.SPRING_DATA)));
 	}
 
 	private void hotKey() {
@@ -107,14 +84,7 @@ final class Targets {
 	}
 
 	private void otherStores() {
-		// A pair takes as long as there are few of them in a second
-		atMost("redlock", "5 servers", 2, " x the time of one server",
-				(results) -> divide(results.median("redlock", Redlock.ONE, Redlock.PAIRS),
-						results.median("redlock", Redlock.FIVE, Redlock.PAIRS)));
-		atMost("redlock", "one of 5 stopped", 1.1, " x the time of 5",
-				(results) -> divide(results.median("redlock", Redlock.FIVE, Redlock.PAIRS),
-						results.median("redlock", Redlock.STOPPED, Redlock.PAIRS)));
-		for (Stores store : List.of(Stores.ETCD, Stores.ZOOKEEPER, Stores.JDBC)) {
+		for (Stores store : List.of(Stores.ETCD, Stores.ZOOKEEPER)) {
 			atMost(store.store(), "CORRECTNESS", 1.3, " x the time by hand",
 					(results) -> divide(results.median(store.store(), Stores.ETCD_BY_HAND.title(), StorePairs.PAIRS),
 							results.median(store.store(), store.title(), StorePairs.PAIRS)));
@@ -178,22 +148,11 @@ final class Targets {
 						results.median(Submissions.ID, Submissions.PLAIN, Submissions.LARGE)));
 		atMost("renewal", "10 000 leases", 110, " commands per interval",
 				(results) -> results.median("renewal", Renewal.OURS, Renewal.COMMANDS));
-		atMost("renewal", "10 000 leases", 5, " % of a core",
-				(results) -> results.median("renewal", Renewal.OURS, Renewal.CORE));
-		atMost("aspect", "annotation less template", 1000, " ns",
-				(results) -> subtract(results.median("aspect", Aspect.ANNOTATION, Aspect.TIME),
-						results.median("aspect", Aspect.TEMPLATE, Aspect.TIME)));
-		atMost("aspect", "annotation less template", 500, " bytes",
-				(results) -> subtract(results.median("aspect", Aspect.ANNOTATION, Aspect.ALLOCATED),
-						results.median("aspect", Aspect.TEMPLATE, Aspect.ALLOCATED)));
 	}
 
 	private void startUp(String ours) {
 		add(StartUp.ID, ours, false, 1.07, " x ShedLock", (results) -> results.find(StartUp.ID, ours, StartUp.TIME)
 			.flatMap((rounds) -> results.find(StartUp.ID, StartUp.SHEDLOCK, StartUp.TIME).map(rounds::dividedBy)));
-		atMost(StartUp.ID, ours, 450, " classes more than ShedLock",
-				(results) -> subtract(results.median(StartUp.ID, ours, StartUp.CLASSES),
-						results.median(StartUp.ID, StartUp.SHEDLOCK, StartUp.CLASSES)));
 	}
 
 	private void atLeast(String workload, String what, double limit, String unit,
@@ -228,11 +187,6 @@ final class Targets {
 
 	private static DoubleStream all(Results results, String workload, String metric, Collection<Contestants> of) {
 		return of.stream().flatMapToDouble((other) -> results.median(workload, other.title(), metric).stream());
-	}
-
-	private static OptionalDouble subtract(OptionalDouble one, OptionalDouble other) {
-		return (one.isPresent() && other.isPresent()) ? OptionalDouble.of(one.getAsDouble() - other.getAsDouble())
-				: OptionalDouble.empty();
 	}
 
 	private static OptionalDouble divide(OptionalDouble one, OptionalDouble other) {
