@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd" child.project.url.inherit.append.path="false">
 	<modelVersion>4.0.0</modelVersion>
 	<parent>
 		<groupId>org.springframework.boot</groupId>
@@ -13,7 +13,8 @@
 	<version>0.1.0-SNAPSHOT</version>
 	<packaging>pom</packaging>
 	<name>Lock for Spring Boot</name>
-	<description>Distributed locks by annotation that say what is at stake</description>
+	<description>Distributed locks for Spring Boot, with fencing tokens that the database checks</description>
+	<url>${repository.url}</url>
 	<licenses>
 		<license>
 			<name>Apache License, Version 2.0</name>
@@ -26,6 +27,11 @@
 			<name>The maintainers of Lock for Spring Boot</name>
 		</developer>
 	</developers>
+	<scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false">
+		<url>${repository.url}</url>
+		<connection>scm:git:${repository.url}.git</connection>
+		<developerConnection>scm:git:${repository.url}.git</developerConnection>
+	</scm>
 
 	<modules>
 		<module>lock-spring-boot-autoconfigure</module>
@@ -35,6 +41,8 @@
 	</modules>
 
 	<properties>
+		<!-- The web address of the public Git repository. A release needs it: see docs/internals/releasing.md -->
+		<repository.url/>
 		<java.version>17</java.version>
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 		<!-- The time of all entries in the archives, so that the same commit results in the same bytes -->
@@ -52,6 +60,7 @@
 		<embedded-redis.version>1.4.3</embedded-redis.version>
 		<error-prone.version>2.42.0</error-prone.version>
 		<flatten.version>1.7.3</flatten.version>
+		<gpg-plugin.version>3.2.8</gpg-plugin.version>
 		<japicmp.version>0.27.0</japicmp.version>
 		<jetcd.version>0.8.7</jetcd.version>
 		<!-- The last line that runs on Java 17; only tests use it -->
@@ -189,6 +198,51 @@
 					</execution>
 				</executions>
 			</plugin>
+			<!-- Every jar contains the license -->
+			<plugin>
+				<groupId>org.apache.maven.plugins</groupId>
+				<artifactId>maven-resources-plugin</artifactId>
+				<executions>
+					<execution>
+						<id>license</id>
+						<phase>initialize</phase>
+						<goals>
+							<goal>copy-resources</goal>
+						</goals>
+						<configuration>
+							<outputDirectory>${project.build.directory}/license/META-INF</outputDirectory>
+							<resources>
+								<resource>
+									<directory>${maven.multiModuleProjectDirectory}</directory>
+									<includes>
+										<include>LICENSE</include>
+									</includes>
+								</resource>
+							</resources>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
+			<plugin>
+				<groupId>org.codehaus.mojo</groupId>
+				<artifactId>build-helper-maven-plugin</artifactId>
+				<executions>
+					<execution>
+						<id>license</id>
+						<goals>
+							<goal>add-resource</goal>
+							<goal>add-test-resource</goal>
+						</goals>
+						<configuration>
+							<resources>
+								<resource>
+									<directory>${project.build.directory}/license</directory>
+								</resource>
+							</resources>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
 			<plugin>
 				<groupId>io.spring.javaformat</groupId>
 				<artifactId>spring-javaformat-maven-plugin</artifactId>
@@ -297,13 +351,66 @@
 			</properties>
 		</profile>
 		<profile>
-			<!-- Builds all files of a release: see docs/internals/releasing.md -->
+			<!-- Builds and signs the bundle of a release, and uploads nothing: see docs/internals/releasing.md -->
 			<id>release</id>
 			<properties>
 				<skipTests>true</skipTests>
+				<maven.install.skip>true</maven.install.skip>
+				<release.directory>${maven.multiModuleProjectDirectory}/target/release</release.directory>
+				<altDeploymentRepository>bundle::file://${release.directory}/staging</altDeploymentRepository>
 			</properties>
 			<build>
 				<plugins>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-enforcer-plugin</artifactId>
+						<executions>
+							<execution>
+								<goals>
+									<goal>enforce</goal>
+								</goals>
+								<configuration>
+									<rules>
+										<requireProperty>
+											<property>repository.url</property>
+											<regex>https://\S+(?&lt;!/|\.git)</regex>
+											<regexMessage>A release needs the web address of the public Git repository. Pass -Drepository.url=https://..., without a trailing / or .git</regexMessage>
+										</requireProperty>
+										<requireEnvironmentVariable>
+											<variableName>MAVEN_GPG_KEY</variableName>
+											<regex>(?s).*BEGIN PGP PRIVATE KEY BLOCK.*</regex>
+											<message>A release must be signed. Put the output of 'gpg --armor --export-secret-keys' into MAVEN_GPG_KEY</message>
+											<regexMessage>MAVEN_GPG_KEY must contain the output of 'gpg --armor --export-secret-keys'</regexMessage>
+										</requireEnvironmentVariable>
+										<requireReleaseVersion>
+											<message>A snapshot cannot be released. Run .ci/set-version first</message>
+										</requireReleaseVersion>
+									</rules>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-resources-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>license-for-javadoc</id>
+								<phase>prepare-package</phase>
+								<goals>
+									<goal>copy-resources</goal>
+								</goals>
+								<configuration>
+									<outputDirectory>${project.build.directory}/reports/apidocs</outputDirectory>
+									<resources>
+										<resource>
+											<directory>${project.build.directory}/license</directory>
+										</resource>
+									</resources>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
 					<plugin>
 						<!-- Publishes poms without a parent, in which every dependency has its version -->
 						<groupId>org.codehaus.mojo</groupId>
@@ -312,11 +419,6 @@
 						<configuration>
 							<flattenMode>ossrh</flattenMode>
 							<outputDirectory>${project.build.directory}</outputDirectory>
-							<pomElements>
-								<!-- Spring Boot's, as long as the project has no public address -->
-								<scm>remove</scm>
-								<url>remove</url>
-							</pomElements>
 						</configuration>
 						<executions>
 							<execution>
@@ -369,6 +471,23 @@
 									<projectType>library</projectType>
 									<outputDirectory>${project.build.directory}</outputDirectory>
 								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>org.apache.maven.plugins</groupId>
+						<artifactId>maven-gpg-plugin</artifactId>
+						<version>${gpg-plugin.version}</version>
+						<configuration>
+							<!-- Reads MAVEN_GPG_KEY and MAVEN_GPG_PASSPHRASE, and needs no keyring -->
+							<signer>bc</signer>
+							<useAgent>false</useAgent>
+						</configuration>
+						<executions>
+							<execution>
+								<goals>
+									<goal>sign</goal>
+								</goals>
 							</execution>
 						</executions>
 					</plugin>

@@ -9,7 +9,7 @@
 
 	<artifactId>lock-spring-boot-3</artifactId>
 	<name>Lock for Spring Boot: Spring Boot 3</name>
-	<description>The code that needs the types of Spring Boot 3. Spring Boot 4 loads none of it</description>
+	<description>Support for Spring Boot 3. The starter includes it, and Spring Boot 4 loads none of it</description>
 
 	<properties>
 		<spring-boot-3.version>3.5.16</spring-boot-3.version>

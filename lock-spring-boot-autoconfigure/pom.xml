@@ -9,7 +9,7 @@
 
 	<artifactId>lock-spring-boot-autoconfigure</artifactId>
 	<name>Lock for Spring Boot: code</name>
-	<description>API, backends, fencing guard and auto-configuration; every driver is optional</description>
+	<description>The API, backends, fencing guards and auto-configuration. Every dependency is optional</description>
 
 	<properties>
 		<jedis-mock.version>1.1.17</jedis-mock.version>
@@ -585,7 +585,7 @@
 						</goals>
 					</execution>
 					<execution>
-						<!-- For the authors of dialects: see docs/reference/databases.md -->
+						<!-- For the authors of dialects: see docs/internals/custom-backend.md -->
 						<id>sql-contract</id>
 						<goals>
 							<goal>test-jar</goal>
@@ -598,6 +598,7 @@
 								</manifestEntries>
 							</archive>
 							<includes>
+								<include>META-INF/LICENSE</include>
 								<include>org/lockspring/sql/contract/**</include>
 							</includes>
 						</configuration>
@@ -616,6 +617,7 @@
 								</manifestEntries>
 							</archive>
 							<includes>
+								<include>META-INF/LICENSE</include>
 								<include>org/lockspring/LockBackendContract.class</include>
 								<include>org/lockspring/LockBackendSteps.class</include>
 								<include>org/lockspring/NamedLockContract.class</include>

@@ -11,7 +11,7 @@
 
 	<artifactId>lock-spring-boot-starter</artifactId>
 	<name>Lock for Spring Boot: starter</name>
-	<description>What an application depends on: the code and the AspectJ weaver. The client of the store is the application's</description>
+	<description>Starter for distributed locks with fencing tokens, in Redis, SQL databases, MongoDB, etcd or ZooKeeper</description>
 
 	<properties>
 		<!-- The versions of the oldest supported Spring Boot, so that no build tool raises an application's -->
@@ -42,16 +42,6 @@
 	</dependencies>
 
 	<build>
-		<resources>
-			<!-- All that is in this jar. Without a file, target/classes is missing when another module compiles or runs against the reactor -->
-			<resource>
-				<directory>${project.basedir}/..</directory>
-				<includes>
-					<include>LICENSE</include>
-				</includes>
-				<targetPath>META-INF</targetPath>
-			</resource>
-		</resources>
 		<plugins>
 			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
@@ -118,11 +108,11 @@
 			<build>
 				<plugins>
 					<plugin>
-						<!-- Restores the comment for Gradle. The flatten plugin's keepCommentsInPom loses the XML namespace -->
 						<groupId>org.apache.maven.plugins</groupId>
 						<artifactId>maven-antrun-plugin</artifactId>
 						<executions>
 							<execution>
+								<!-- Restores the comment for Gradle. The flatten plugin's keepCommentsInPom loses the XML namespace -->
 								<phase>prepare-package</phase>
 								<goals>
 									<goal>run</goal>
@@ -130,6 +120,20 @@
 								<configuration>
 									<target>
 										<replace file="${project.build.directory}/.flattened-pom.xml" encoding="UTF-8" failOnNoReplacements="true" token="&lt;modelVersion>" value="&lt;!-- do_not_remove: published-with-gradle-metadata -->&lt;modelVersion>"/>
+									</target>
+								</configuration>
+							</execution>
+							<execution>
+								<!-- The starter is the last module that is deployed -->
+								<id>bundle</id>
+								<phase>deploy</phase>
+								<goals>
+									<goal>run</goal>
+								</goals>
+								<configuration>
+									<target>
+										<delete file="${release.directory}/bundle.zip"/>
+										<zip destfile="${release.directory}/bundle.zip" basedir="${release.directory}/staging" includes="**/${project.version}/*" filesonly="true"/>
 									</target>
 								</configuration>
 							</execution>
