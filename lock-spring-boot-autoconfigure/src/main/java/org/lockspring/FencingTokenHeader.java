@@ -147,7 +147,7 @@ public final class FencingTokenHeader {
 				FencingToken token = readToken();
 				FencingToken other = tokens.putIfAbsent(key, token);
 				if (other != null && !other.equals(token)) {
-					throw malformed("it has two tokens for " + LockRequest.describe(key));
+					throw malformed("it contains two tokens for " + LockRequest.describe(key));
 				}
 				next(SPACES);
 				more = this.position < this.text.length();
@@ -175,7 +175,7 @@ public final class FencingTokenHeader {
 				owner = name.equals("owner") ? value : owner;
 			}
 			if (!TOKEN.matcher(token).matches() || !STRING.matcher(owner).matches()) {
-				throw malformed("a token is a string of digits, and an owner a string");
+				throw malformed("a token must be a string of digits, and an owner a string");
 			}
 			try {
 				return new FencingToken(Long.parseLong(unquote(token)), unquote(owner));
@@ -203,7 +203,7 @@ public final class FencingTokenHeader {
 
 		private static IllegalArgumentException malformed(String problem) {
 			return new IllegalArgumentException(
-					"The header %s is malformed: %s. This is a valid one: \"order:42\";token=\"17\"".formatted(NAME,
+					"The header %s is malformed: %s. A valid example: \"order:42\";token=\"17\"".formatted(NAME,
 							problem));
 		}
 

@@ -86,7 +86,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 			throw new IllegalArgumentException("minHold %s is longer than ttl %s".formatted(minHold, ttl));
 		}
 		if (permits < 1 || permits > MAX_PERMITS) {
-			throw new IllegalArgumentException("permits %d is not within 1 to %d".formatted(permits, MAX_PERMITS));
+			throw new IllegalArgumentException("permits %d is not between 1 and %d".formatted(permits, MAX_PERMITS));
 		}
 		if (permits > 1 && mode == LockMode.CORRECTNESS) {
 			throw new IllegalArgumentException(
@@ -98,7 +98,8 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 					"shared requires EFFICIENCY: a fencing token cannot protect several valid holders from each other");
 		}
 		if (shared && permits > 1) {
-			throw new IllegalArgumentException("shared excludes permits: a shared lock has no limit of holders");
+			throw new IllegalArgumentException(
+					"shared cannot be combined with permits: a shared lock admits any " + "number of holders");
 		}
 	}
 
@@ -165,7 +166,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 
 	private static void requireRange(String name, @Nullable Duration value, Duration min, Duration max) {
 		if (value != null && (value.compareTo(min) < 0 || value.compareTo(max) > 0)) {
-			throw new IllegalArgumentException("%s %s is not within %s to %s".formatted(name, value, min, max));
+			throw new IllegalArgumentException("%s %s is not between %s and %s".formatted(name, value, min, max));
 		}
 	}
 

@@ -58,7 +58,7 @@ final class StableText {
 		String text = value.toString();
 		if (text == null) {
 			throw new LockKeyException(
-					subject + " has null for its text: its type is " + value.getClass().getTypeName());
+					subject + " returns null from toString(): its type is " + value.getClass().getTypeName());
 		}
 		String unstable = findUnstable(value, text);
 		if (unstable != null) {

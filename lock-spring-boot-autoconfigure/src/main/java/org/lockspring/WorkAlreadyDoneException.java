@@ -34,7 +34,7 @@ public class WorkAlreadyDoneException extends LockException {
 	 * @param inner the exception of the inner call
 	 */
 	public WorkAlreadyDoneException(String key, WorkAlreadyDoneException inner) {
-		super("The work of lock %s is NOT done, because a method that it calls has thrown an exception: %s"
+		super("The work of lock %s is NOT done, because a method that it calls threw an exception: %s"
 			.formatted(LockRequest.describe(key), inner.getMessage()), inner);
 		this.run = inner.getRun();
 		this.fromInnerCall = true;
@@ -45,7 +45,7 @@ public class WorkAlreadyDoneException extends LockException {
 		return (run.outcome() == LockRun.Outcome.MISSED)
 				? "The work of lock %s is not due: %s has closed this period without a run".formatted(key,
 						run.instance())
-				: "The work of lock %s is done only once, and %s has recorded it as %s: it started at %s and took %d ms"
+				: "The work of lock %s runs only once, and %s has recorded it as %s: it started at %s and took %d ms"
 					.formatted(key, run.instance(), run.outcome(), run.startedAt(), run.duration().toMillis());
 	}
 

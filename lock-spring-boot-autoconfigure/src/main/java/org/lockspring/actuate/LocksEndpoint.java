@@ -236,7 +236,7 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 		}
 		catch (LockException ex) {
 			// Most applications have no work that is done once, and need no table for it
-			logger.debug("The runs of work that is done once are not known", ex);
+			logger.debug("The runs of run-once jobs cannot be read", ex);
 			return List.of();
 		}
 	}

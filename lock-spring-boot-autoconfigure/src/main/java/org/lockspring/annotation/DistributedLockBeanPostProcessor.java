@@ -184,7 +184,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		if (subclassed && Modifier.isFinal(type.getModifiers()) && !Proxy.isProxyClass(type)
 				&& !ClassUtils.isLambdaClass(type)) {
 			throw new InvalidLockDefinitionException(type.getName(),
-					"the class is final, so that Spring cannot create the proxy that acquires its locks",
+					"the class is final, so Spring cannot create the proxy that acquires its locks",
 					"Remove 'final', or give it an interface and set spring.aop.proxy-target-class=false");
 		}
 		return proxyFactory;

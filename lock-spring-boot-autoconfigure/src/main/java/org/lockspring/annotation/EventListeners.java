@@ -80,7 +80,7 @@ final class EventListeners {
 		if (!isGuarded(method)) {
 			if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
 				reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
-						"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate for ever"
+						"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate forever"
 							.formatted(ClassUtils.getShortName(kind)),
 						CONTAINER_DUTIES
 								+ ". Do not use onBusy = OnBusy.SKIP, which acknowledges a message that has not run");
@@ -112,8 +112,9 @@ final class EventListeners {
 		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN
 				&& kind(method).isPresent()) {
 			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
-					"its lock was busy in a call that no guarded container has made, so the message may be lost. "
-							+ "The starter guards the standard Kafka, RabbitMQ and JMS containers that exist at startup",
+					"its lock was busy in a call that did not come from a guarded container, so the message may be "
+							+ "lost. The starter guards the standard Kafka, RabbitMQ and JMS containers that exist "
+							+ "at startup",
 					CONTAINER_DUTIES);
 		}
 	}
@@ -123,8 +124,8 @@ final class EventListeners {
 		// A JMS container acknowledges in any case
 		if (kind(method).filter((kind) -> !kind.startsWith(JMS)).isPresent()) {
 			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
-					"it has to acknowledge by hand. If it does so through a header, that precedes its commit, and a "
-							+ "crash loses the message",
+					"it acknowledges manually. If it does so through a header, the acknowledgment precedes its commit, "
+							+ "and a crash loses the message",
 					"Take the Acknowledgment or the Channel as a parameter, or let the container acknowledge");
 		}
 	}

@@ -200,7 +200,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 				if (method.completion() != LockedMethod.Completion.RETURN) {
 					throw method.refuse(
 							"its lock belongs to its transaction (lock.correctness.backend is 'transaction'), which "
-									+ "ends when the method returns, and its work goes on",
+									+ "ends when the method returns, while its work continues",
 							"Lock a method that returns its result, or set the property to another backend");
 				}
 				check.accept(method.method(), method.type());
@@ -333,7 +333,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			throw first.refuse(
 					"bean '" + beanName + "' is part of a circular reference, and another bean holds it "
 							+ "without later advice, such as @Async: its calls would bypass the lock or that advice",
-					"Remove the circle, or put @Lazy on the reference to the bean");
+					"Break the cycle, or put @Lazy on the reference to the bean");
 		}
 		List<Advisor> advisors = LockAdvisors.of(bean);
 		boolean locked = advisors.stream().anyMatch((advisor) -> advisor.getAdvice() instanceof LockInterceptor);
@@ -360,7 +360,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		String modifiers = Modifier.toString(method.method().getModifiers());
 		for (String modifier : List.of("static", "private", "final")) {
 			if (modifiers.contains(modifier)) {
-				throw method.refuse("the method is " + modifier + ", so that a proxy cannot lock it",
+				throw method.refuse("the method is " + modifier + ", so a proxy cannot lock it",
 						"Remove '" + modifier + "', or set lock.annotation.mode=aspectj and weave the class");
 			}
 		}
@@ -373,7 +373,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		if (annotated && AopUtils.isJdkDynamicProxy(bean) && Arrays.stream(bean.getClass().getInterfaces())
 			.flatMap((type) -> Arrays.stream(type.getMethods()))
 			.noneMatch((visible) -> LockDeclarations.isImplementedBy(visible, method.method(), method.type()))) {
-			throw method.refuse("the bean's proxy has the methods of its interfaces only, and this is none of them",
+			throw method.refuse("the bean's proxy exposes only its interfaces, and none of them declares this method",
 					"Add the method to an interface, or remove spring.aop.proxy-target-class=false");
 		}
 	}

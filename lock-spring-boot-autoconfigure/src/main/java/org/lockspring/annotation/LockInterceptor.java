@@ -158,11 +158,10 @@ final class LockInterceptor implements MethodInterceptor {
 		return this.elections.computeIfAbsent(name, (absent) -> this.candidates.stream()
 			.filter((candidate) -> candidate.getName().equals(name))
 			.findFirst()
-			.orElseThrow(
-					() -> new IllegalStateException(("There is no election of the leader '%s': the application has "
-							+ "not started yet, or it did not know the type of this bean then. Call the method from a "
-							+ "listener of the ApplicationReadyEvent or, in the second case, declare a LeaderElection bean")
-						.formatted(name))));
+			.orElseThrow(() -> new IllegalStateException(("There is no leader election '%s': the application has not "
+					+ "started yet, or it did not know the type of this bean then. Call the method from an "
+					+ "ApplicationReadyEvent listener or, in the second case, declare a LeaderElection bean")
+				.formatted(name))));
 	}
 
 }

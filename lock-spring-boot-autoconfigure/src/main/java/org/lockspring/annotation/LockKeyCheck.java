@@ -215,7 +215,7 @@ final class LockKeyCheck {
 
 	private void checkKind(SpelNode node) {
 		if (node instanceof FunctionReference) {
-			throw refuse("it calls the function " + node.toStringAST() + ", and there are none", CALLABLE);
+			throw refuse("it calls the function " + node.toStringAST() + ", but keys have no functions", CALLABLE);
 		}
 		if (node instanceof Assign || node instanceof OpInc || node instanceof OpDec) {
 			throw refuse("it changes a value: " + node.toStringAST());
@@ -225,7 +225,7 @@ final class LockKeyCheck {
 				type.getValueInternal(new ExpressionState(new StandardEvaluationContext()));
 			}
 			catch (EvaluationException ex) {
-				throw refuse("there is no class " + type.toStringAST(), "Write the full name of a class");
+				throw refuse("there is no class " + type.toStringAST(), "Use the fully qualified class name");
 			}
 		}
 	}
@@ -272,7 +272,7 @@ final class LockKeyCheck {
 		if (isCertain(owner)
 				&& Arrays.stream(owner.getMethods()).noneMatch((method) -> method.getName().equals(name))) {
 			throw (owner != Root.class) ? refuseMember(owner, "method " + name + "()")
-					: refuse("it calls %s() on nothing".formatted(name), CALLABLE);
+					: refuse("it calls %s() without a target".formatted(name), CALLABLE);
 		}
 	}
 

@@ -46,7 +46,7 @@ final class LockOnceCheck {
 			}
 			LockRuns runs = beanFactory.getBeanProvider(LockRuns.class).getIfAvailable();
 			if (runs == null) {
-				throw method.refuse("its work is done once ('once'), and there is no database that remembers this",
+				throw method.refuse("it has 'once', but there is no database to record its runs",
 						"Add spring-boot-starter-jdbc and spring.datasource.*. Of several DataSource beans, mark one as "
 								+ "@Primary, or name it in lock.fencing.jdbc.data-source");
 			}
@@ -56,9 +56,9 @@ final class LockOnceCheck {
 			}
 			else if (beanFactory.getBean(LockBackends.class).transactions() != null) {
 				throw method.refuse(
-						"its work is not repeated after a failure (repeatFailed), which must be remembered before its "
-								+ "transaction begins, but that transaction has the lock (lock.correctness.backend)",
-						"Set the property to another backend than 'transaction', or remove repeatFailed = false");
+						"with repeatFailed = false, its run must be recorded before its transaction begins, but that "
+								+ "transaction holds the lock (lock.correctness.backend)",
+						"Set the property to a backend other than 'transaction', or remove repeatFailed = false");
 			}
 			DurationScale.PERIOD.check(method + " once", once.text(), LockMistakes.of(beanFactory));
 			checkSharedKey(method, job, byKey, reporter);
@@ -97,7 +97,7 @@ final class LockOnceCheck {
 				&& !(other.type() == method.type() && other.method().getName().equals(method.method().getName())
 						&& onceText(other).equals(onceText(method)))) {
 			reporter.report(Risk.SHARED_ONCE_KEY, method + " key",
-					"%s has the same key '%s', and both are done once, so that a run of one can let the other be skipped"
+					"%s has the same key '%s', and both have 'once', so a run of one can cause the other to be skipped"
 						.formatted(other, key.name()),
 					("Give one of them a key of its own, such as \"%s:%s\"; its earlier runs then no longer count. If "
 							+ "both do the same work, keep the annotation on one method, and call that from the other")
@@ -124,8 +124,8 @@ final class LockOnceCheck {
 		if (!former.isEmpty()) {
 			String names = former.stream().map(LockRequest::describe).collect(Collectors.joining(", "));
 			reporter.report(Risk.RUNS_IN_OTHER_NAMESPACE, method.toString(),
-					("its runs are remembered under the namespace %s, and none under that of this application "
-							+ "(lock.namespace, by default spring.application.name), so that work that is done runs again")
+					("its runs are recorded under the namespace %s, and none under that of this application "
+							+ "(lock.namespace, by default spring.application.name), so completed work runs again")
 						.formatted(names),
 					("If the application was renamed, set lock.namespace to %s. If the runs are those of another "
 							+ "application, add its namespace to lock.once.other-namespaces")
@@ -146,7 +146,7 @@ final class LockOnceCheck {
 		}
 		catch (RuntimeException ex) {
 			if (ex instanceof LockUnavailableException unavailable && !unavailable.isRetryable()) {
-				throw method.refuse("its work is done once ('once'), and no table remembers this",
+				throw method.refuse("it has 'once', but there is no table to record its runs",
 						String.valueOf(ex.getMessage()));
 			}
 			logger.debug("The database of the table lock_run does not respond", ex);

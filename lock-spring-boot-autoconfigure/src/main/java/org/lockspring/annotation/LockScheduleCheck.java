@@ -56,7 +56,7 @@ final class LockScheduleCheck {
 						waiting.stream()
 							.map((method) -> method + " for " + waitTime(method))
 							.collect(Collectors.joining(", ")),
-						"these scheduled methods may wait for their locks and occupy all threads of the scheduler, so that "
+						"these scheduled methods may wait for their locks and occupy all threads of the scheduler, so "
 								+ "other scheduled methods cannot run meanwhile",
 						"Set waitTime = \"0s\" with onBusy = OnBusy.SKIP, or raise spring.task.scheduling.pool.size, or use "
 								+ "virtual threads (spring.threads.virtual.enabled=true) with a fixed rate or a cron expression"));

@@ -36,7 +36,7 @@ final class LockSenderCheck {
 								+ "header to SenderLocks.execute");
 			}
 			if (beanFactory.getBeanProvider(FencingGuard.class).stream().findAny().isEmpty()) {
-				throw method.refuse("it requires a fencing token, and nothing remembers the newest one",
+				throw method.refuse("it requires a fencing token, but nothing stores the newest one",
 						"Add a DataSource, whose transactions are then fenced, or declare a FencingGuard bean");
 			}
 			if (beanFactory.getBeanProvider(LockBackends.class)

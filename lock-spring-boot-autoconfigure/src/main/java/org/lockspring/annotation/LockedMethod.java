@@ -91,8 +91,8 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		}
 		if (locked.isProducedByServer()) {
 			throw locked.refuse("the web server produces a part of the result after the lock has ended",
-					"Lock the method that does the work, or return CompletableFuture or a type of Reactor that "
-							+ "contains the complete result");
+					"Lock the method that does the work, or return CompletableFuture or a Reactor type that contains "
+							+ "the complete result");
 		}
 		PlannedLock leadership = locked.leadership();
 		if (leadership != null) {
@@ -109,12 +109,12 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		}
 		Set<String> senderKeys = senderLocks.stream().map((lock) -> lock.key().text()).collect(Collectors.toSet());
 		if (locks.stream().anyMatch((lock) -> senderKeys.contains(lock.key().text()))) {
-			throw locked.refuse("it requires that its caller holds a lock, and also acquires this lock itself",
+			throw locked.refuse("it requires its caller to hold a lock, and also acquires this lock itself",
 					"Remove @DistributedLock, or choose another key for it");
 		}
 		if (!senderLocks.isEmpty() && future) {
 			throw locked.refuse(
-					"it requires a fencing token, and its work goes on after it has returned a "
+					"it requires a fencing token, and its work continues after it has returned a "
 							+ result.getSimpleName() + ", in transactions that claim no token",
 					"Let the method return the result itself, or in Spring WebFlux a Mono");
 		}
@@ -135,20 +135,20 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 					"Return void, or an Optional or another object that may be null");
 		}
 		if (leadership.key().expression() != null) {
-			throw refuse("the name of a leader cannot depend on the call", "Use a plain text or a property");
+			throw refuse("the name of a leader cannot depend on the call", "Use plain text or a property");
 		}
 	}
 
 	private void requireOneRun() {
 		if (this.completion != Completion.RETURN) {
 			throw refuse(
-					"its work is done once ('once'), and goes on after the method has returned, so that no "
-							+ "transaction can contain both the work and the mark that it is done",
+					"it has 'once', but its work continues after it has returned, so no transaction can contain both "
+							+ "the work and its completion record",
 					"Let the method return its result, or nothing. With @Async on such a method, its callers do not "
 							+ "wait for it");
 		}
 		if (this.locks.size() > 1) {
-			throw refuse("its work is done once ('once') for one key, and the method has several locks",
+			throw refuse("'once' needs a single key, but the method has several locks",
 					"Keep one @DistributedLock, and put the others on a method that calls this one");
 		}
 	}
@@ -163,9 +163,9 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 			requireCoroutines(problem);
 		}
 		if (coroutine || this.returnType == Callable.class || Flow.Publisher.class.isAssignableFrom(this.returnType)) {
-			throw refuse(problem + ", so that the lock would end before the work does",
+			throw refuse(problem + ", so the lock would end before the work does",
 					coroutine ? "Let the function suspend, or return Deferred or Flow"
-							: "Lock the method that does the work, or return CompletableFuture or a type of Reactor");
+							: "Lock the method that does the work, or return CompletableFuture or a Reactor type");
 		}
 	}
 
@@ -236,7 +236,7 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		}
 		if (isOnce() && locks.size() != 1) {
 			throw new LockKeyException(
-					"The work of %s is done once for one key, and this call has %d keys".formatted(this, locks.size()));
+					"'once' on %s needs a single key, but this call has %d keys".formatted(this, locks.size()));
 		}
 		locks.sort(PlannedLock.ORDER);
 		return locks;

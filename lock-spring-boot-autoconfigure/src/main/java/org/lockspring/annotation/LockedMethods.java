@@ -173,13 +173,13 @@ final class LockedMethods {
 		}
 		GuardedMethod guarded = new GuardedMethod(method, type, request.minHold(), rules,
 				(names) -> this.reporter.suspect(Risk.UNKNOWN_SUBMITTER, subject,
-						"two requests were equal but for " + names + ", and counted as those of different users. If "
+						"two requests were equal except for " + names + ", and counted as those of different users. If "
 								+ "such a value changes with each click, duplicates get through",
 						"If it does, add its name to lock.duplicates.ignored-headers, ignored-cookies or "
 								+ "ignored-parameters. If it names the user, set 'user' in @RejectDuplicates"));
 		if (annotation.key().isEmpty() && guarded.takesStream()) {
 			throw new InvalidLockDefinitionException(subject,
-					"@RejectDuplicates cannot compare a stream without using it up",
+					"@RejectDuplicates cannot compare a stream without consuming it",
 					"Take the content as a parameter, or set 'key' to what identifies a submission");
 		}
 		Method declaring = LockDeclarations.declaring(declaration, method, type);
@@ -221,7 +221,7 @@ final class LockedMethods {
 		String remedy = "Remove 'shared', or use mode = EFFICIENCY without 'permits' and 'once'";
 		if (annotation.shared() && !annotation.once().isEmpty()) {
 			throw new InvalidLockDefinitionException(subject + " shared",
-					"work that is done once needs a lock that excludes other runs", remedy);
+					"'once' needs a lock that excludes other runs", remedy);
 		}
 		try {
 			return request.withShared(annotation.shared());

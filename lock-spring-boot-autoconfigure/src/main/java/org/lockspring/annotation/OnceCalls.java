@@ -81,9 +81,9 @@ final class OnceCalls {
 		catch (WorkAlreadyDoneException inner) {
 			// The method's own work is reported through 'done'
 			this.reporter.report(Risk.INNER_DUPLICATE, method.toString(),
-					"the WorkAlreadyDoneException of an inner call has ended it, so that its own work has failed, "
-							+ "and its caller can mistake that for work that is done",
-					"Catch the exception around the inner call, and go on or throw an exception of your own");
+					"the WorkAlreadyDoneException of an inner call has ended it, so its own work has failed, and its "
+							+ "caller can mistake that for completed work",
+					"Catch the exception around the inner call, and continue or throw an exception of your own");
 			throw new WorkAlreadyDoneException(lease.key(), inner);
 		}
 		finally {

@@ -36,7 +36,7 @@ record PlannedOnce(String text, @Nullable OnceJob job) {
 		String text = attribute.strip();
 		String subject = key.method() + " once";
 		if (annotation.fromNextTick() && (annotation.once().isBlank() || text.equals(RunPeriods.FOREVER))) {
-			throw new InvalidLockDefinitionException(key.method() + " fromNextTick", "the work has no ticks",
+			throw new InvalidLockDefinitionException(key.method() + " fromNextTick", "the job has no schedule",
 					"Set 'once' to a cron expression or a duration, or remove fromNextTick");
 		}
 		if (text.isEmpty()) {
@@ -44,7 +44,7 @@ record PlannedOnce(String text, @Nullable OnceJob job) {
 		}
 		if (annotation.mode() != LockMode.CORRECTNESS) {
 			throw new InvalidLockDefinitionException(subject,
-					"only the mode CORRECTNESS can ensure that the work is committed once",
+					"only CORRECTNESS mode can ensure that the work is committed once",
 					"Add mode = LockMode.CORRECTNESS");
 		}
 		if (text.equals(Scheduled.CRON_DISABLED)) {

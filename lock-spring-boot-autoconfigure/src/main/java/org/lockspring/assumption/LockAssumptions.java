@@ -130,8 +130,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 				.toList();
 			if (!broken.isEmpty()) {
 				throw new InvalidLockDefinitionException("lock.correctness.unmet-assumptions",
-						"it is 'fail', and locks for CORRECTNESS rest on assumptions that do not hold:"
-								+ describe(broken),
+						"it is 'fail', and CORRECTNESS locks rely on assumptions that do not hold:" + describe(broken),
 						"Apply the fixes, or set the property to 'warn'");
 			}
 		}
@@ -187,7 +186,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 				.filter((result) -> !isUnmet(result) && wasUnmet.contains(result.id()))
 				.toList();
 			if (logger.isDebugEnabled() && !states(before).equals(states(this.logged))) {
-				logger.debug("Locks rest on these assumptions:" + describe(this.logged));
+				logger.debug("Locks rely on these assumptions:" + describe(this.logged));
 			}
 			unmet().forEach((result) -> this.reporter.report(result.report()));
 			repaired.forEach((result) -> this.reporter.withdraw(result.report()));

@@ -43,7 +43,7 @@ public final class LockAdapterAutoConfiguration implements AopInfrastructureBean
 		ShedLockProvider distributedLockShedLockProvider(LockOperations operations, LockProperties properties) {
 			if (properties.shedlock().compatible()) {
 				throw new InvalidLockDefinitionException(COMPATIBLE,
-						"the application has no LockProvider bean, so that it would ignore the locks of old instances",
+						"the application has no LockProvider bean, so it would ignore the locks of old instances",
 						"Keep the LockProvider bean until no old instance runs, then remove the bean and the property");
 			}
 			return new ShedLockProvider(operations, LockMode.EFFICIENCY);

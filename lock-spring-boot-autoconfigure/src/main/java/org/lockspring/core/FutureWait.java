@@ -124,7 +124,7 @@ final class FutureWait implements Runnable {
 		this.finishing = false;
 		if (this.ending == Ending.UNRELATED && !this.trusted) {
 			this.request.report(true, "and has run while another thread was inside that lock and waited for something "
-					+ "else, so that updates can be lost");
+					+ "else, so updates can be lost");
 		}
 		else if (this.ending != Ending.BY_TASK) {
 			if (this.ending == Ending.UNRELATED) {

@@ -155,7 +155,8 @@ final class LeaseLoss {
 						this.request.caller(), lost));
 		}
 		catch (RuntimeException | Error ex) {
-			logger.warn("A listener failed on the loss of lock " + LockRequest.describe(this.request.key()), ex);
+			logger.warn("A listener failed while handling the loss of lock " + LockRequest.describe(this.request.key()),
+					ex);
 		}
 	}
 

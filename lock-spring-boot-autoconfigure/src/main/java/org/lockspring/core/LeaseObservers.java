@@ -50,11 +50,11 @@ final class LeaseObservers {
 		}
 		catch (RuntimeException | Error ex) {
 			if (!reported.getAndSet(true)) {
-				logger.warn("An observer of locks has failed, so metrics or traces may be wrong. The locks are not "
-						+ "affected. Further failures are logged at DEBUG", ex);
+				logger.warn("A lock observer failed, so metrics or traces may be wrong. The locks are not affected. "
+						+ "Further failures are logged at DEBUG", ex);
 			}
 			else {
-				logger.debug("An observer of locks has failed", ex);
+				logger.debug("A lock observer failed", ex);
 			}
 			return null;
 		}

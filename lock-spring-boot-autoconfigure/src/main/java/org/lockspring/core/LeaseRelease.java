@@ -115,9 +115,9 @@ final class LeaseRelease {
 	 */
 	private void released(@Nullable Ownership found, @Nullable Throwable failure, boolean awaited) {
 		if (failure != null) {
-			logger
-				.warn("Lock %s could not be released yet. It is free when the store answers again, or after its ttl: %s"
-					.formatted(this.lease.request().description(), failure.getMessage()));
+			logger.warn(
+					"Lock %s could not be released yet. It becomes free when the store responds again, or after its ttl: %s"
+						.formatted(this.lease.request().description(), failure.getMessage()));
 		}
 		else if (found != null && found != Ownership.HELD && !this.loss.isLost()) {
 			this.loss.lose(found, Runnable::run);

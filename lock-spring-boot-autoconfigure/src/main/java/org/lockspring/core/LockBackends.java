@@ -71,8 +71,8 @@ public record LockBackends(@Nullable LockBackend efficiency, @Nullable LockBacke
 		LockBackend backend = get(mode);
 		if (mode == LockMode.CORRECTNESS && this.transactions != null) {
 			throw new InvalidLockDefinitionException(property(mode),
-					"it is 'transaction', and such a lock exists only inside of a transaction that one thread begins "
-							+ "and ends",
+					"it is 'transaction', and such a lock exists only inside a transaction that one thread begins and "
+							+ "ends",
 					"Use LockTemplate.execute, or annotate a method that returns its result and no future or "
 							+ "publisher. Or set the property to another backend");
 		}

@@ -380,7 +380,7 @@ class LockLine {
 		if (this.now >= end) {
 			release(attempt, entry);
 			pause(new LockUnavailableException(
-					"Lock %s was granted, but the answer came after its ttl of %d ms: the lock was released"
+					"Lock %s was granted, but the response arrived after its ttl of %d ms: the lock was released"
 						.formatted(attempt.description(), attempt.ttl().toMillis()),
 					null, true));
 		}

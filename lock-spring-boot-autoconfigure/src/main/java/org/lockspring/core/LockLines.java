@@ -269,7 +269,7 @@ final class LockLines implements AutoCloseable {
 	}
 
 	private static void reportMaxHold(Holding holder) {
-		logger.warn("Lock %s is held for %s by thread '%s' and is not renewed any longer (lock.renewal.max-hold)"
+		logger.warn("Lock %s is held for %s by thread '%s' and is no longer renewed (lock.renewal.max-hold)"
 			.formatted(holder.request().description(), holder.maxHold(), holder.thread()));
 	}
 

@@ -238,7 +238,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public boolean isLocked(String key) {
 		if (this.transactions != null) {
-			throw new UnsupportedOperationException(("Whether %s is locked is not known: lock.correctness.backend is "
+			throw new UnsupportedOperationException(("Cannot tell whether %s is locked: lock.correctness.backend is "
 					+ "'transaction', and no query shows the lock of a transaction. For a lock in EFFICIENCY, use "
 					+ "availablePermits(key, 1)")
 				.formatted(LockRequest.describe(key)));

@@ -195,7 +195,7 @@ final class LockedSection {
 						? new SenderLockException(SenderLockException.Reason.STALE, sent.key(), message, refusal)
 						: new LockOutcomeUnknownException(message
 								+ ". An earlier transaction of the same call has committed. Check the data before the "
-								+ "sender begins anew, or do everything in one transaction", refusal);
+								+ "sender starts over, or do everything in one transaction", refusal);
 				if (failure != null && !failure.equals(refusal)) {
 					refused.addSuppressed(failure);
 				}

@@ -49,7 +49,7 @@ record NoLease(LockRequest request) implements LockLease {
 
 	@Override
 	public void extend(Duration ttl, @Nullable Duration minHold) {
-		throw new LockLostException("Lock " + this.request.description() + " is not held: its store did not answer");
+		throw new LockLostException("Lock " + this.request.description() + " is not held: its store did not respond");
 	}
 
 	@Override

@@ -118,7 +118,7 @@ final class Sections {
 		requireNoUpgrade(request, held);
 		if (request.mode() == LockMode.CORRECTNESS && held.mode() == LockMode.EFFICIENCY) {
 			throw new InvalidLockDefinitionException("Lock " + request.description(),
-					"CORRECTNESS was asked for while this call holds it for EFFICIENCY, without a fencing token",
+					"CORRECTNESS was requested while this call holds it for EFFICIENCY, without a fencing token",
 					"Acquire the outer lock with mode = CORRECTNESS");
 		}
 		if (!held.isValid()) {

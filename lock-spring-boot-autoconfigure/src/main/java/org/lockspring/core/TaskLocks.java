@@ -31,7 +31,7 @@ final class TaskLocks {
 			return;
 		}
 		if (others == Turns.Others.OVERDUE) {
-			task.report(true, "and runs while another thread is still inside that lock, so that updates can be lost");
+			task.report(true, "and runs while another thread is still inside that lock, so updates can be lost");
 		}
 		// The task may have read data before its turn, and its transaction occupies the
 		// lease too

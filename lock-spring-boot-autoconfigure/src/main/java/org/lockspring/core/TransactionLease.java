@@ -76,7 +76,7 @@ final class TransactionLease implements TrackedLease, EarlyRefresh.Carrier {
 	public void extend(Duration ttl, @Nullable Duration minHold) {
 		if (this.ended) {
 			throw new LockLostException(
-					"Lock " + this.request.description() + " is not held any longer: its critical section has ended");
+					"Lock " + this.request.description() + " is no longer held: its critical section has ended");
 		}
 		if (minHold != null && !minHold.isZero()) {
 			throw new UnsupportedOperationException(

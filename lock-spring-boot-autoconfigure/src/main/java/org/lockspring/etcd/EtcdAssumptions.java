@@ -47,7 +47,7 @@ final class EtcdAssumptions {
 	 */
 	List<Assumption> check(LockMode mode) {
 		Assumption answers = Assumption.unchecked("All members of etcd answer")
-			.withRisk("no lock is granted as soon as a majority is missing", "etcdctl endpoint health --cluster");
+			.withRisk("no lock is granted without a majority", "etcdctl endpoint health --cluster");
 		Assumption leases = Assumption.unchecked("etcd renews no lease that has ended")
 			.withEarlyEnd(mode, "Upgrade etcd to 3.4.38, 3.5.23, 3.6.5 or newer");
 		Map<String, String> versions;

@@ -164,8 +164,8 @@ public final class EtcdLockBackend implements LockBackend, AutoCloseable, BeanFa
 			this.setback = "revision " + revision + " came after " + newest;
 			throw new LockUnavailableException(
 					("Lock %s was not acquired: etcd has gone back in time (%s), so its tokens repeat. Was it restored "
-							+ "from a backup, or created anew? Restore it with a revision above all tokens, and start "
-							+ "this application again")
+							+ "from a backup, or recreated? Restore it with a revision above all tokens, and "
+							+ "restart this application")
 						.formatted(attempt.description(), this.setback),
 					null, false);
 		}

@@ -74,7 +74,7 @@ final class EtcdRequests {
 
 	private LockUnavailableException failure(RuntimeException ex, String problem, String key) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(ex);
-		String reason = (cause instanceof TimeoutException) ? "no answer in time (lock.etcd.timeout)"
+		String reason = (cause instanceof TimeoutException) ? "no response in time (lock.etcd.timeout)"
 				: String.valueOf(cause.getMessage());
 		boolean refused = isRefusal(ex);
 		return new LockUnavailableException("%s: the request to etcd at %s for key '%s' failed: %s. %s".formatted(
@@ -148,7 +148,7 @@ final class EtcdRequests {
 			return stored(entry, (seconds > 0) ? Duration.ofSeconds(seconds) : null);
 		}
 		catch (RuntimeException ex) {
-			throw failure(ex, "The holders of locks are not known", name);
+			throw failure(ex, "The lock holders cannot be listed", name);
 		}
 	}
 
@@ -176,7 +176,7 @@ final class EtcdRequests {
 			return entries;
 		}
 		catch (RuntimeException ex) {
-			throw failure(ex, "The holders of locks are not known", prefix);
+			throw failure(ex, "The lock holders cannot be listed", prefix);
 		}
 	}
 

@@ -130,9 +130,9 @@ final class HeldRows implements TransactionSynchronization {
 		this.tokens.forEach((name, token) -> {
 			if (!this.rows.isLocked(name, token)) {
 				throw new LockLostException(
-						("Lock '%s' was lost before the transaction committed, and it is rolled back: "
-								+ "the database had already rolled back its first part, probably because of a "
-								+ "deadlock. Do not catch the exceptions of deadlocks inside of a transaction")
+						("Lock '%s' was lost before the transaction committed, and it is rolled back: the database had "
+								+ "already rolled back its first part, probably because of a deadlock. Do not "
+								+ "catch deadlock exceptions inside a transaction")
 							.formatted(name));
 			}
 		});

@@ -136,15 +136,16 @@ public final class JdbcFencingGuard
 			Duration retention) {
 		if (!namespace.matches("[!-~]{1,64}")) {
 			throw new InvalidLockDefinitionException("The namespace of the fencing guard",
-					"'" + namespace + "' is not 1 to 64 characters of printable ASCII", "Use the name of a backend");
+					"'" + namespace + "' is not 1 to 64 printable ASCII characters", "Use the name of a backend");
 		}
 		if (claimTimeout.isNegative() || claimTimeout.isZero()) {
-			throw new InvalidLockDefinitionException("lock.fencing.claim-timeout", claimTimeout + " is not above zero",
+			throw new InvalidLockDefinitionException("lock.fencing.claim-timeout", claimTimeout + " is not positive",
 					"Set it to the longest transaction under a lock, for example 10s");
 		}
 		if (retention.toSeconds() < 1) {
-			throw new InvalidLockDefinitionException("lock.fencing.jdbc.retention", retention + " is below one second",
-					"Set it to more than any holder can stall, for example 7d");
+			throw new InvalidLockDefinitionException("lock.fencing.jdbc.retention",
+					retention + " is shorter than one " + "second",
+					"Make it longer than any holder can stall, for example 7d");
 		}
 		this.dataSource = (dataSource instanceof TransactionAwareDataSourceProxy proxy)
 				? Objects.requireNonNull(proxy.getTargetDataSource()) : dataSource;
@@ -479,7 +480,7 @@ public final class JdbcFencingGuard
 	 */
 	public List<Assumption> assumptions() {
 		Assumption table = Assumption.unchecked("The table " + TableKind.FENCE.name(this.tables) + " can be used")
-			.withRisk("locks for CORRECTNESS are not granted", TableKind.FENCE.property() + "=always");
+			.withRisk("CORRECTNESS locks are not granted", TableKind.FENCE.property() + "=always");
 		try {
 			requireTable();
 			table = table.withEvidence(true, "");
@@ -530,7 +531,7 @@ public final class JdbcFencingGuard
 		}
 		catch (UnusableTableException ex) {
 			throw new LockUnavailableException(
-					"The table %s, which remembers fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
+					"The table %s, which stores fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
 							ex.problem(), ex.remedy(TableKind.FENCE, table.session().database())),
 					ex, false);
 		}
@@ -539,11 +540,11 @@ public final class JdbcFencingGuard
 	private LockUnavailableException timedOut(String resource, DataAccessException cause) {
 		return new LockUnavailableException(
 				("'%s' could not be claimed within %d ms: another transaction that has claimed it is still open. If it "
-						+ "sends an HTTP request and waits for this answer, send the request outside of the transaction. If "
-						+ "its process has disappeared, it ends when the database notices. Limit that time by the database's "
-						+ "timeout for idle transactions (PostgreSQL: idle_in_transaction_session_timeout). "
-						+ "On MySQL and MariaDB, the open transaction can also belong to a neighboring key, unless it "
-						+ "uses READ COMMITTED")
+						+ "sends an HTTP request and waits for this response, send the request outside of the "
+						+ "transaction. If its process has disappeared, it ends when the database notices. Limit "
+						+ "that time by the database's timeout for idle transactions (PostgreSQL: "
+						+ "idle_in_transaction_session_timeout). On MySQL and MariaDB, the open transaction can "
+						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
 					.formatted(resource, this.claimTimeout.toMillis()),
 				cause, true);
 	}

@@ -136,8 +136,8 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	private static void requirePositive(String property, Duration value, String example) {
 		if (value.isNegative() || value.isZero()) {
-			throw new InvalidLockDefinitionException(property, value + " is not above zero",
-					"Set it for example to " + example);
+			throw new InvalidLockDefinitionException(property, value + " is not positive",
+					"Use a positive duration, for example " + example);
 		}
 	}
 
@@ -240,7 +240,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return table("The holders of locks are not known").findAll(prefix, limit);
+		return table("The lock holders cannot be listed").findAll(prefix, limit);
 	}
 
 	@Override
@@ -278,7 +278,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
-		Supplier<AutoCommitDataSource> database = () -> table("The settings are not known").database();
+		Supplier<AutoCommitDataSource> database = () -> table("The settings are unknown").database();
 		List<Assumption> all = new ArrayList<>(List.of(Assumption.ofApplication(mode)));
 		DatabaseAssumptions.untested(database).forEach(all::add);
 		if (mode == LockMode.CORRECTNESS) {

@@ -102,13 +102,13 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	public JdbcRunStore(DataSource dataSource, LockTables tables, BeanFactory beanFactory, Duration timeout,
 			Duration retention) {
 		if (retention.toSeconds() < 1) {
-			throw new InvalidLockDefinitionException("lock.once.retention", retention + " is below one second",
-					"Set it for example to 90d");
+			throw new InvalidLockDefinitionException("lock.once.retention", retention + " is shorter than one second",
+					"Set it to at least one second, for example 90d");
 		}
 		this.dataSource = dataSource;
 		this.storesOffsets = retention.toDays() >= 1;
 		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
-				"its attribute 'once' lets the method's own transaction remember that the work is done");
+				"with 'once', the method's own transaction records that the work is done");
 		this.table = SingletonSupplier
 			.of(() -> new RunTable(new JdbcSession(dataSource, JdbcSession.database(dataSource, tables), timeout)));
 		this.autoCommit = new AutoCommitDataSource(dataSource, timeout, tables);
@@ -191,8 +191,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	private static void requireNoTransaction(LockRun run) {
 		if (TransactionSynchronizationManager.isActualTransactionActive()) {
 			throw new InvalidLockDefinitionException("Lock " + LockRequest.describe(run.key()),
-					"its work is not repeated after a failure, which must be remembered before the work begins, but the "
-							+ "caller has an open transaction",
+					"with repeatFailed = false, its run must be committed before the work begins, but the caller has "
+							+ "an open transaction",
 					"Call the method outside of transactions, or remove repeatFailed = false");
 		}
 	}
@@ -276,9 +276,9 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	private LockUnavailableException unavailable(DataAccessException ex) {
 		if (ex instanceof UnusableTableException unusable) {
 			SqlDatabase database = this.table.obtain().session().database();
-			return new LockUnavailableException("The table %s, which remembers the work that is done once, %s. %s"
-				.formatted(TableKind.RUN.name(database.tables()), unusable.problem(),
-						unusable.remedy(TableKind.RUN, database)),
+			return new LockUnavailableException(
+					"The table %s, which records run-once jobs, %s. %s".formatted(TableKind.RUN.name(database.tables()),
+							unusable.problem(), unusable.remedy(TableKind.RUN, database)),
 					ex, false);
 		}
 		return new LockUnavailableException(
@@ -317,14 +317,13 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		List<FencingToken> begin() {
 			if (!TransactionSynchronizationManager.isSynchronizationActive()) {
 				throw new InvalidLockDefinitionException("Lock " + LockRequest.describe(this.run.key()),
-						"its transaction manager has begun no JDBC transaction that could remember that its work is done",
+						"its transaction manager has begun no JDBC transaction that could record its run",
 						DeclaredTransactions.MANAGER_REMEDY);
 			}
 			if (!OpenTransaction.canWrite(JdbcRunStore.this.dataSource)) {
-				throw new InvalidLockDefinitionException("Lock " + LockRequest
-					.describe(this.run.key()), "the transaction '"
-							+ TransactionSynchronizationManager.getCurrentTransactionName()
-							+ "' cannot remember that its work is done: it is read-only, or it uses another data source",
+				throw new InvalidLockDefinitionException("Lock " + LockRequest.describe(this.run.key()),
+						"the transaction '" + TransactionSynchronizationManager.getCurrentTransactionName()
+								+ "' cannot record its run: it is read-only, or it uses another data source",
 						"Call the method outside of that transaction, or set lock.fencing.jdbc.data-source to its "
 								+ "DataSource bean");
 			}
@@ -376,8 +375,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 			}
 			else if (!JdbcRunStore.this.table.obtain().commit(end(Outcome.COMMITTED))) {
 				throw new LockLostException(("The work of lock %s is rolled back: the database had already rolled back "
-						+ "its first part, probably because of a deadlock. Do not catch the exceptions of deadlocks "
-						+ "inside of a transaction")
+						+ "its first part, probably because of a deadlock. Do not catch deadlock exceptions inside "
+						+ "a transaction")
 					.formatted(LockRequest.describe(this.run.key())));
 			}
 		}

@@ -60,7 +60,7 @@ final class RunOutcomes {
 			});
 		}
 		catch (DataAccessException | SQLException ex) {
-			logger.warn("The outcome %s of the run '%s' cannot be remembered: %s".formatted(run.outcome(), run.key(),
+			logger.warn("The outcome %s of the run '%s' cannot be recorded: %s".formatted(run.outcome(), run.key(),
 					ex.getMessage()));
 		}
 	}

@@ -58,9 +58,9 @@ record EntityReports(String key, LockMode mode, @Nullable Reporter reporter) {
 
 	void missingEquals(String attribute) {
 		suspect(Risk.MISSING_EQUALS, attribute,
-				"its class, or that of a part of it, has no equals. Hibernate therefore considers each entity "
-						+ "as changed, and every transaction writes the whole rows of all entities that the request has "
-						+ "read. This overwrites what others have changed under their locks",
+				"its class, or that of a part of it, has no equals. Hibernate therefore considers each entity changed, "
+						+ "and every transaction writes the whole rows of all entities that the request has read. "
+						+ "This overwrites what others have changed under their locks",
 				"Add equals and hashCode to the class");
 	}
 

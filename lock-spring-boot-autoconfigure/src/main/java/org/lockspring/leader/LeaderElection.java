@@ -370,7 +370,8 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	 */
 	public boolean stepDown(Duration absence) {
 		Assert.isTrue(absence.compareTo(Duration.ofMillis(1)) >= 0 && absence.compareTo(Duration.ofDays(365)) <= 0,
-				() -> "The absence of the leader of '%s' must be between 1ms and 365d".formatted(this.name));
+				() -> "The time for which the leader of '%s' steps down must be between 1ms and 365d"
+					.formatted(this.name));
 		Leadership current = this.leadership;
 		if (current == null || !current.isCurrent()) {
 			return false;
@@ -512,7 +513,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 		granted.ending().join();
 		granted.end();
 		this.leadership = null;
-		logger.info("This instance does not lead '%s' any longer".formatted(this.name));
+		logger.info("This instance no longer leads '%s'".formatted(this.name));
 		// A listener that ignores the interrupt must not keep the news from the others
 		// until the next leader has begun
 		announced.awaitListeners(granted.margin().dividedBy(2));

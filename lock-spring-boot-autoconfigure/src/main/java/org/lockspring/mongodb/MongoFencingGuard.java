@@ -76,12 +76,13 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 	public MongoFencingGuard(MongoDatabaseFactory factory, Duration claimTimeout, Duration retention) {
 		if (claimTimeout.toMillis() < 1) {
 			throw new InvalidLockDefinitionException("lock.fencing.claim-timeout",
-					claimTimeout + " is below one millisecond",
+					claimTimeout + " is shorter than one millisecond",
 					"Set it to the longest transaction under a lock, for example 10s");
 		}
 		if (retention.toSeconds() < 1) {
 			throw new InvalidLockDefinitionException("lock.fencing.mongodb.retention",
-					retention + " is below one second", "Set it to more than any holder can stall, for example 7d");
+					retention + " is shorter than one second",
+					"Make it longer than any holder can stall, for example 7d");
 		}
 		this.factory = factory;
 		this.claimTimeout = claimTimeout;

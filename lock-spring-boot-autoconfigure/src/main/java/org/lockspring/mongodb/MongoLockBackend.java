@@ -86,12 +86,13 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 	 */
 	public MongoLockBackend(MongoDatabaseFactory factory, Duration retention, Duration timeout) {
 		if (retention.toSeconds() < 1) {
-			throw new InvalidLockDefinitionException("lock.mongodb.retention", retention + " is below one second",
-					"Set it for example to 7d");
+			throw new InvalidLockDefinitionException("lock.mongodb.retention",
+					retention + " is shorter than one second", "Set it to at least one second, for example 7d");
 		}
 		if (timeout.toMillis() < 1) {
-			throw new InvalidLockDefinitionException("lock.mongodb.timeout", timeout + " is below one millisecond",
-					"Set it for example to 5s");
+			throw new InvalidLockDefinitionException("lock.mongodb.timeout",
+					timeout + " is shorter than one " + "millisecond",
+					"Set it to at least one millisecond, for example 5s");
 		}
 		this.factory = factory;
 		this.retention = retention;
@@ -265,7 +266,7 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return LockRequests.send("The holders of locks could not be read", () -> collection().findAll(prefix, limit));
+		return LockRequests.send("The lock holders cannot be listed", () -> collection().findAll(prefix, limit));
 	}
 
 	@Override

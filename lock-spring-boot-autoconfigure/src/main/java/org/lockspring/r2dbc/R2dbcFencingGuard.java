@@ -83,8 +83,9 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 	private R2dbcFencingGuard(ConnectionFactory connectionFactory, String namespace, Duration claimTimeout,
 			LockTables tables, @Nullable Duration retention) {
 		if (retention != null && retention.toSeconds() < 1) {
-			throw new InvalidLockDefinitionException("lock.fencing.jdbc.retention", retention + " is below one second",
-					"Set it to more than any holder can stall, for example 7d");
+			throw new InvalidLockDefinitionException("lock.fencing.jdbc.retention",
+					retention + " is shorter than one " + "second",
+					"Make it longer than any holder can stall, for example 7d");
 		}
 		this.connectionFactory = connectionFactory;
 		this.namespace = namespace;

@@ -130,7 +130,7 @@ final class RedisAssumptions {
 		Boolean holds = persistence.equals(NOT_PERSISTENT) ? Boolean.FALSE
 				: persistence.endsWith("appendfsync is always") ? Boolean.TRUE : null;
 		return Assumption.unchecked("The fence counters survive a crash of Redis")
-			.withRisk("tokens rise only as long as the server's clock does not step back",
+			.withRisk("tokens increase only as long as the server's clock does not step back",
 					remedy("appendonly yes", "appendfsync always"))
 			.withEvidence(holds, persistence);
 	}
@@ -214,7 +214,7 @@ final class RedisAssumptions {
 		this.time = answer;
 		this.checkedAt = System.nanoTime();
 		return (answer >= this.latest) ? unknown.withEvidence(true, "") : unknown.withEvidence(false,
-				"it has stepped back, and reaches its former time again in " + Duration.ofMillis(this.latest - answer));
+				"it has stepped back, and catches up in " + Duration.ofMillis(this.latest - answer));
 	}
 
 	private Answer ask(String command, Function<RedisServerCommands, @Nullable Properties> request) {

@@ -89,7 +89,7 @@ enum RedisFailure {
 	static String describe(Throwable ex) {
 		Throwable root = NestedExceptionUtils.getMostSpecificCause(ex);
 		if (root instanceof TimeoutException) {
-			return "no answer in time";
+			return "no response in time";
 		}
 		return (root.getMessage() != null) ? root.getMessage() : root.getClass().getSimpleName();
 	}

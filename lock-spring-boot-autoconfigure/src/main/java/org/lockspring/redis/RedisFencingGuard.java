@@ -81,7 +81,8 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 	public RedisFencingGuard(RedisConnectionFactory connectionFactory, Duration retention) {
 		if (retention.toSeconds() < 1) {
 			throw new InvalidLockDefinitionException("The retention of the fencing guard for Redis",
-					retention + " is below one second", "Use more than the longest critical section, for example 7d");
+					retention + " is shorter than one second",
+					"Make it longer than the longest critical section, for example " + "7d");
 		}
 		this.redis = new StringRedisTemplate(new UnboundConnectionFactory(connectionFactory));
 		this.shards = new HiddenShards(connectionFactory);

@@ -248,7 +248,7 @@ public final class RedisLockBackend
 		catch (RuntimeException ex) {
 			String remedy = RedisFailure.remedy(ex);
 			throw new LockUnavailableException(
-					"The holders of locks are not known: Redis at %s did not answer: %s. %s".formatted(
+					"The lock holders cannot be listed: Redis at %s did not respond: %s. %s".formatted(
 							this.channels.address(), RedisFailure.describe(ex),
 							(remedy != null) ? remedy : "Check spring.data.redis.* and the server"),
 					ex, remedy == null);

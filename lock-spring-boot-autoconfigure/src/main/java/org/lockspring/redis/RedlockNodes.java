@@ -126,11 +126,11 @@ final class RedlockNodes {
 		int quorum = this.settings.quorum();
 		int size = this.nodes.size();
 		logger.info(
-				"Redlock over %s, quorum %d: works with %d of %d down, and with %d that lost their memory. If more servers lose their memory, it relies on the quarantine of %s"
+				"Redlock over %s, quorum %d: works with %d of %d down, and with %d that lost their data. If more servers lose their data, it relies on the quarantine of %s"
 					.formatted(this.nodes.stream().map(RedlockNode::address).collect(Collectors.joining(", ")), quorum,
 							size - quorum, size, this.settings.survivesForgetting(), this.settings.quarantine()));
 		if (!missing.isEmpty()) {
-			logger.warn("%d of %d Redlock servers answer, %d are needed. %s".formatted(size - missing.size(), size,
+			logger.warn("%d of %d Redlock servers respond, %d are needed. %s".formatted(size - missing.size(), size,
 					quorum, String.join("; ", missing)));
 		}
 	}
@@ -190,7 +190,7 @@ final class RedlockNodes {
 		int size = this.nodes.size();
 		boolean changed = success ? this.failing.remove(node) : this.failing.add(node);
 		if (changed && !success && this.failing.size() == Math.max(size - this.settings.quorum(), 1)) {
-			logger.warn("%d of %d Redlock servers fail, and %d are needed: if one more fails, no lock is granted"
+			logger.warn("%d of %d Redlock servers are failing, and %d are needed: if one more fails, no lock is granted"
 				.formatted(this.failing.size(), size, this.settings.quorum()));
 		}
 	}

@@ -46,13 +46,13 @@ public record RedlockSettings(List<RedisURI> nodes, int quorum, Duration nodeTim
 	public RedlockSettings {
 		nodes = List.copyOf(nodes);
 		int size = nodes.size();
-		check(size >= MIN_NODES, "nodes", size + " are too few: with fewer than 3 no server may fail",
+		check(size >= MIN_NODES, "nodes", size + " are too few: with fewer than 3, no server may fail",
 				"Configure 3 or 5 independent servers, or use the backend 'redis' for a single server");
 		check(addresses(nodes).distinct().count() == size, "nodes", "a server is named twice",
 				"Configure each server once, because it has one vote");
 		check(quorum >= majority(size) && quorum <= size, "quorum",
-				"%d of %d is not more than half, or more than all".formatted(quorum, size),
-				"Set it from %d to %d, or omit it".formatted(majority(size), size));
+				"%d of %d is not a majority, or exceeds the number of servers".formatted(quorum, size),
+				"Set it to a value from %d to %d, or omit it".formatted(majority(size), size));
 		check(nodeTimeout.toMillis() >= 1, "node-timeout", nodeTimeout + " is too short",
 				"Set it to several round trips, for example 100ms");
 		check(quarantine.toSeconds() >= 2, "quarantine", quarantine + " is shorter than 2s",

@@ -119,7 +119,7 @@ public class ShedLockProvider implements ExtensibleLockProvider, LockAdapter, Ao
 				this.lease.extend(this.lockConfiguration.getLockAtMostFor(), Duration.ZERO);
 			}
 			catch (LockException ex) {
-				logger.debug("The lock ends at once all the same", ex);
+				logger.debug("The lock still ends at once", ex);
 			}
 			this.lease.close();
 		}

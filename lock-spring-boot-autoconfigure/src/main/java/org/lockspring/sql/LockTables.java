@@ -81,7 +81,7 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 		if (value.length() > length || !value.matches("[A-Za-z_]\\w*")) {
 			throw new InvalidLockDefinitionException("lock.tables." + property,
 					LockRequest.describe(value) + " is not an SQL identifier of up to " + length + " characters",
-					"Use only letters, digits and underscores, and no digit first, for example " + example);
+					"Use only letters, digits and underscores, and do not begin with a digit, for example " + example);
 		}
 		return value;
 	}

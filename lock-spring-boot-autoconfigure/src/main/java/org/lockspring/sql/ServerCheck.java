@@ -49,7 +49,7 @@ final class ServerCheck {
 		catch (RuntimeException ex) {
 			if (this.attempts.merge(url, 1, Integer::sum) == ATTEMPTS) {
 				doubts = List.of(new Doubt("unknown-server",
-						"it does not answer the query for its settings (%s), so it may lock rows in its own way"
+						"it does not respond to the query for its settings (%s), so it may lock rows in its own way"
 							.formatted(NestedExceptionUtils.getMostSpecificCause(ex).getMessage()),
 						Lookalike.CONTRACT));
 			}

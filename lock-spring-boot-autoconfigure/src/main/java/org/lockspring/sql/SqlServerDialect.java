@@ -90,7 +90,7 @@ final class SqlServerDialect extends SqlDialect {
 		SqlRow found = session.query("SELECT @@OPTIONS, CAST(:text AS NVARCHAR(10))", Map.of("text", UNICODE)).get(0);
 		List<Doubt> doubts = new ArrayList<>();
 		if ((found.number(0) & NOCOUNT) != 0) {
-			doubts.add(new Doubt("nocount", "NOCOUNT is on, so the library takes its own writes for refused ones",
+			doubts.add(new Doubt("nocount", "NOCOUNT is on, so the library mistakes its own writes for refused ones",
 					"Add SET NOCOUNT OFF to spring.datasource.hikari.connection-init-sql"));
 		}
 		if ((found.number(0) & XACT_ABORT) != 0) {

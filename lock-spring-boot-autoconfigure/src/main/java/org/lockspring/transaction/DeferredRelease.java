@@ -88,8 +88,8 @@ public final class DeferredRelease
 	private void reportKept(ManagedLease lease, @Nullable String transaction) {
 		this.reporter.report(new Report(Risk.LOCK_INSIDE_TRANSACTION, false, TransactionReports.subject(transaction),
 				"a lock ends inside the open transaction, and is kept until that completes. Callers that wait for it "
-						+ "also occupy their connections: they can use up the connection pool, so that the holder of the "
-						+ "lock finds no connection",
+						+ "also occupy their connections: they can use up the connection pool, so the holder of "
+						+ "the lock finds no connection",
 				"Acquire the lock outside the transaction")
 			.named(transaction)
 			.underLock(lease.key()));

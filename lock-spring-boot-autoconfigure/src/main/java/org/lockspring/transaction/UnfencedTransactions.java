@@ -35,7 +35,7 @@ record UnfencedTransactions(Reporter reporter, Supplier<Optional<WriteProbe>> pr
 				this.reporter.report(TransactionReports.of(Risk.SEPARATE_TRANSACTION, false, lease,
 						"it is separate from the one that holds the lock, for example because of REQUIRES_NEW. If the "
 								+ "lock's connection breaks, it still commits, and can overwrite the work of the next holder",
-						"Write in the lock's transaction, or set lock.correctness.backend to another backend than "
+						"Write in the lock's transaction, or set lock.correctness.backend to a backend other than "
 								+ "'transaction'. Writes that need no lock, such as an audit log, can stay"));
 			}
 		}

@@ -69,8 +69,7 @@ final class LockProblems {
 
 	/** Log a failure, which the server no longer sees once it is answered. */
 	static void log(String method, String path, ProblemDetail problem, Throwable failure) {
-		String message = "%s %s is answered with status %d: %s".formatted(method, path, problem.getStatus(),
-				problem.getTitle());
+		String message = "%s %s gets status %d: %s".formatted(method, path, problem.getStatus(), problem.getTitle());
 		if (HttpStatus.valueOf(problem.getStatus()).is5xxServerError()) {
 			logger.error(message, failure);
 		}

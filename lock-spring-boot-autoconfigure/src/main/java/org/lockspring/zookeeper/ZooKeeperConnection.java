@@ -85,7 +85,7 @@ final class ZooKeeperConnection {
 
 	LockUnavailableException failure(Exception ex, String problem, String path) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(ex);
-		String reason = (cause instanceof TimeoutException) ? "no answer in time (lock.zookeeper.timeout)"
+		String reason = (cause instanceof TimeoutException) ? "no response in time (lock.zookeeper.timeout)"
 				: String.valueOf(cause.getMessage());
 		boolean refused = cause instanceof KeeperException.NoAuthException
 				|| cause instanceof KeeperException.AuthFailedException

@@ -146,9 +146,9 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 		if (transaction < newest && attempt.mode() == LockMode.CORRECTNESS) {
 			this.setback = "transaction " + transaction + " came after " + newest;
 			throw new LockUnavailableException(
-					("Lock %s was not acquired: ZooKeeper has gone back in time (%s), so its tokens repeat. Was its data "
-							+ "lost, or restored from a backup? Reset the tokens that the fencing guards remember, and "
-							+ "start this application again")
+					("Lock %s was not acquired: ZooKeeper has gone back in time (%s), so its tokens repeat. Was its "
+							+ "data lost, or restored from a backup? Reset the tokens that the fencing guards have "
+							+ "stored, and restart this application")
 						.formatted(attempt.description(), this.setback),
 					null, false);
 		}
@@ -180,7 +180,7 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 				session.sync().thenRun(() -> warnIfShort(request.description(), ttl, session));
 			}
 			catch (RuntimeException ex) {
-				logger.debug("The session time-out is not known yet", ex);
+				logger.debug("The session timeout is not known yet", ex);
 			}
 		}
 	}
@@ -189,7 +189,7 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 		Duration timeout = session.sessionTimeout();
 		if (timeout.compareTo(ttl) > 0 && this.reported.size() < MAX_WARNINGS && this.reported.add(ttl)) {
 			this.reporter.report(new Report(Risk.LONGER_TTL, false, "zookeeper",
-					"if this process crashes, a lock with a ttl of %s stays for the session time-out of %s"
+					"if this process crashes, a lock with a ttl of %s stays for the session timeout of %s"
 						.formatted(ttl, timeout),
 					"Raise the ttl, or lower lock.zookeeper.session-timeout")
 				.on("This applies to lock " + lock));
@@ -220,7 +220,7 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 			return request.applyWithException(this.connection.session());
 		}
 		catch (Exception ex) {
-			throw this.connection.failure(ex, "The holders of locks are not known", this.connection.path(name));
+			throw this.connection.failure(ex, "The lock holders cannot be listed", this.connection.path(name));
 		}
 	}
 

@@ -135,7 +135,7 @@ class OnceMistakesTests {
 	@Test
 	void optionWithoutTicksIsRefused() {
 		application(WaitingForever.class).run((context) -> assertThat(Locks.refusal(context))
-			.hasMessageContainingAll("WaitingForever#run() fromNextTick", "no ticks"));
+			.hasMessageContainingAll("WaitingForever#run() fromNextTick", "no schedule"));
 	}
 
 	@Test

@@ -55,8 +55,8 @@ class WorkOnceStartTests {
 
 	@Test
 	void workThatGoesOnAfterTheMethodIsRefused() {
-		assertRefused(withDatabase(Future.class), "Future#run()", "goes on after the method has returned");
-		assertRefused(withDatabase(Reactive.class), "Reactive#run()", "goes on after the method has returned");
+		assertRefused(withDatabase(Future.class), "Future#run()", "continues after it has returned");
+		assertRefused(withDatabase(Reactive.class), "Reactive#run()", "continues after it has returned");
 	}
 
 	@Test

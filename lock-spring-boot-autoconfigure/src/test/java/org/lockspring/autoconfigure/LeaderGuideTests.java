@@ -46,7 +46,7 @@ class LeaderGuideTests {
 				assertThat(context).hasSingleBean(LeaderElection.class);
 			});
 		// The end of the application interrupts the listener
-		assertThat(output).contains("does not lead 'orders' any longer").doesNotContain("InterruptedException");
+		assertThat(output).contains("no longer leads 'orders'").doesNotContain("InterruptedException");
 	}
 
 	@Test

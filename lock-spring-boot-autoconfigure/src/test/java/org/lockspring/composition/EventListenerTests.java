@@ -103,7 +103,7 @@ class EventListenerTests {
 								.hasCauseInstanceOf(LockNotAcquiredException.class));
 				assertThat(Wallets.reports(context)).last()
 					.asString()
-					.contains("Unguarded#" + key, "no guarded container");
+					.contains("Unguarded#" + key, "not come from a guarded container");
 			});
 		});
 	}

@@ -550,7 +550,7 @@ class LockTemplateTests {
 		}, new LockSettings("app"));
 		assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(() -> late.acquire(LockRequest.of("k").withTtl(Duration.ofMillis(50))))
-			.withMessageContaining("came after its ttl");
+			.withMessageContaining("arrived after its ttl");
 		assertThat(isFree("k")).isTrue();
 	}
 

@@ -134,7 +134,7 @@ class SharedLocksTests {
 	void sharedLockHasNoTokenAndNoPermits() {
 		assertThatIllegalArgumentException().isThrownBy(() -> READ.withMode(LockMode.CORRECTNESS))
 			.withMessageContaining("fencing token");
-		assertThatIllegalArgumentException().isThrownBy(() -> READ.withPermits(2)).withMessageContaining("no limit");
+		assertThatIllegalArgumentException().isThrownBy(() -> READ.withPermits(2)).withMessageContaining("any number");
 	}
 
 	@Test

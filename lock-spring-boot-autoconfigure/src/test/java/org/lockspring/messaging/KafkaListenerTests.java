@@ -154,7 +154,7 @@ class KafkaListenerTests extends ListenerContract {
 	void acknowledgmentThatCannotWaitForTheCommitIsReported() throws Exception {
 		send("script-header", List.of(id("first")));
 		await().until(() -> hasAcknowledgedAll("script-header"));
-		assertThat(reports()).containsOnlyOnce("it has to acknowledge by hand").contains("Scripts#header");
+		assertThat(reports()).containsOnlyOnce("it acknowledges manually").contains("Scripts#header");
 	}
 
 	@Test

@@ -84,7 +84,7 @@ class RedisAssumptionsTests {
 		for (int i = 0; i < 2; i++) {
 			assertThat(find(LockMode.CORRECTNESS, "clock")).satisfies((assumption) -> {
 				assertThat(assumption.finding()).isEqualTo(Finding.VIOLATED);
-				assertThat(assumption.evidence()).contains("stepped back").containsPattern("again in PT(1M5|2M)");
+				assertThat(assumption.evidence()).contains("stepped back").containsPattern("catches up in PT(1M5|2M)");
 			});
 		}
 		this.clock.step(Duration.ofSeconds(1));

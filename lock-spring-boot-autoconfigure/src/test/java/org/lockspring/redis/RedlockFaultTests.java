@@ -114,7 +114,7 @@ class RedlockFaultTests {
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue())
 				.withMessageContaining("1 of 3 Redlock servers agreed and 2 are needed")
 				.withMessageContaining(address(0))
-				.withMessageContaining(address(1) + ": no answer in time");
+				.withMessageContaining(address(1) + ": no response in time");
 			// What one server granted was given back
 			await().untilAsserted(() -> assertThat(this.servers.server(2).command("GET", NAME)).isNull());
 		}

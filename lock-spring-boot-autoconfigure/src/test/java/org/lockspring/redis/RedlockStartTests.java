@@ -108,7 +108,7 @@ class RedlockStartTests {
 			.isThrownBy(() -> new RedlockSettings(uris, quorum, Duration.ofMillis(100), Duration.ofSeconds(30), false,
 					false, "test"))
 			.withMessageContaining("lock.redlock.quorum")
-			.withMessageContaining("Set it from %d to %d".formatted(nodes / 2 + 1, nodes));
+			.withMessageContaining("Set it to a value from %d to %d".formatted(nodes / 2 + 1, nodes));
 	}
 
 	@Test
@@ -140,7 +140,7 @@ class RedlockStartTests {
 	@Test
 	void startSaysWhatItSurvives(CapturedOutput output) {
 		Redlocks.bootstrapped(servers.uris()).close();
-		assertThat(output).contains("quorum 2: works with 1 of 3 down, and with 0 that lost their memory");
+		assertThat(output).contains("quorum 2: works with 1 of 3 down, and with 0 that lost their data");
 	}
 
 	@Test
@@ -149,7 +149,7 @@ class RedlockStartTests {
 		int nobody = FreePorts.next();
 		uris.set(2, "redis://127.0.0.1:" + nobody);
 		try (RedlockBackend backend = new RedlockBackend(Redlocks.settings(uris, false), null)) {
-			assertThat(output).contains("2 of 3 Redlock servers answer, 2 are needed. 127.0.0.1:" + nobody)
+			assertThat(output).contains("2 of 3 Redlock servers respond, 2 are needed. 127.0.0.1:" + nobody)
 				.contains("Connection refused");
 			assertThatExceptionOfType(LockUnavailableException.class)
 				.isThrownBy(() -> Entries.acquire(backend, attempt()))

@@ -101,7 +101,7 @@ class KeyInMessagesTests {
 		LockLease lease = this.locks.acquire(KEY);
 		this.store.reset();
 		lease.close();
-		assertLogged(output, "A listener failed on the loss", "was lost while held");
+		assertLogged(output, "A listener failed while handling the loss", "was lost while held");
 	}
 
 	@Test

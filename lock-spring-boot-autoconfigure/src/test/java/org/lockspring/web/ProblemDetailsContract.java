@@ -83,7 +83,7 @@ abstract class ProblemDetailsContract {
 			client.post("/now/busy");
 			client.post("/now/outage");
 		});
-		assertThat(output).containsPattern("ERROR.*POST /now/outage is answered with status 503")
+		assertThat(output).containsPattern("ERROR.*POST /now/outage gets status 503")
 			.contains("LockUnavailableException: secret", "Caused by: java.lang.IllegalStateException: secret")
 			.doesNotContain("LockNotAcquiredException");
 	}

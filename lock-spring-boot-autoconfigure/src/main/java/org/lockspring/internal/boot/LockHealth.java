@@ -27,7 +27,7 @@ public record LockHealth(LockTemplate template, StoreProbe stores, LockAssumptio
 	public static final String DEGRADED = "DEGRADED";
 
 	/** The message in the log if the check itself fails. */
-	public static final String UNKNOWN = "The health of the locks is not known";
+	public static final String UNKNOWN = "The health of the locks is unknown";
 
 	/** A health request has no parameter for the length of its lists. */
 	private static final int MAX_LISTED = 100;

@@ -77,8 +77,8 @@ public record MongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory,
 	private void report(String database, String reason) {
 		Reporter.of(this.beanFactory)
 			.report(new Report(Risk.FOREIGN_DATABASE, false, "The backend 'mongodb'",
-					("its locks are in the database '%s', although %s. Every deployment on this cluster may have "
-							+ "its locks there, so that staging blocks production")
+					("its locks are in the database '%s', although %s. Every deployment on this cluster may have its "
+							+ "locks there, so staging can block production")
 						.formatted(database, reason),
 					"Declare a MongoDatabaseFactory bean for your own database. Stop all instances for that change, because "
 							+ "locks in two databases do not exclude each other")

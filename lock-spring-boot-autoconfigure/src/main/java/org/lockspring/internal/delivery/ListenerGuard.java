@@ -174,7 +174,7 @@ public final class ListenerGuard {
 		if (counted) {
 			suspect(Risk.UNPROTECTED_LISTENER,
 					"a refused message goes back to the broker, because the container's transaction must roll back. "
-							+ "The broker gives up on it after its limit of deliveries",
+							+ "The broker gives up on it at its delivery limit",
 					"Raise that limit (max-delivery-attempts on Artemis, delivery-limit of a quorum queue), or give "
 							+ "the lock a waitTime");
 		}

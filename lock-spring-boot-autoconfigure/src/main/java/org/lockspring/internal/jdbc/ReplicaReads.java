@@ -89,7 +89,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 			return;
 		}
 		this.reporter.report(TransactionReports.of(Risk.REPLICA_READ, true, lease,
-				"it reads from a replica, which may lack the commit of the last holder, so that work can be done twice",
+				"it reads from a replica, which may lack the commit of the last holder, so work can be done twice",
 				"Read from the primary database: make the locked method @Transactional, and let this read join it"));
 	}
 

@@ -80,7 +80,7 @@ public final class FencingGuards implements AopInfrastructureBean {
 			if (guard.hasTable()) {
 				return Stream.of(guard);
 			}
-			remedy = StringUtils.capitalize(guard.describeMissingTable("nothing remembers the newest token"))
+			remedy = StringUtils.capitalize(guard.describeMissingTable("nothing stores the newest token"))
 					+ ". Then restart the application";
 		}
 		catch (InvalidLockDefinitionException ex) {
@@ -105,7 +105,7 @@ public final class FencingGuards implements AopInfrastructureBean {
 				"The fencing tokens of senders are not checked in the database",
 				"a sender that has lost its lock can still write",
 				this.missingTable.updateAndGet((known) -> known.isEmpty()
-						? StringUtils.capitalize(guard.describeMissingTable("nothing remembers the newest token"))
+						? StringUtils.capitalize(guard.describeMissingTable("nothing stores the newest token"))
 						: known))
 			.named("senders"));
 		return false;

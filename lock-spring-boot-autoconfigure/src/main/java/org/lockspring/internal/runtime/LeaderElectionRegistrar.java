@@ -98,7 +98,7 @@ public final class LeaderElectionRegistrar
 			if (!names.isEmpty() && !names.contains(name)) {
 				Reporter.of(this.beanFactory)
 					.report(Risk.UNKNOWN_ELECTION, "lock.leader.excluded",
-							"no election is named '%s', so the entry keeps this instance out of none".formatted(name),
+							"no election is named '%s', so the entry has no effect".formatted(name),
 							"Write one of %s, or remove the entry".formatted(names));
 			}
 		}
@@ -138,8 +138,8 @@ public final class LeaderElectionRegistrar
 			.report(new Report(Risk.CALL_BEFORE_ELECTION, true, "Election '" + name + "'",
 					"work of the leader was called while the beans were being created, for example by a "
 							+ "@PostConstruct method. No election runs then, so every instance skips the call",
-					"Call it from a listener of the ApplicationReadyEvent or of the LeadershipGrantedEvent, or "
-							+ "only if LeaderElection.isRunning()")
+					"Call it from an ApplicationReadyEvent or LeadershipGrantedEvent listener, or only if "
+							+ "LeaderElection.isRunning()")
 				.named(name));
 	}
 
