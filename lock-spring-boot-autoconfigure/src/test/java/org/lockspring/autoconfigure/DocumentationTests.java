@@ -85,10 +85,17 @@ class DocumentationTests {
 				tests.add("example." + type);
 			}
 		}
+		// These classes refer to those of the manual, so the build cannot compile them
+		for (Path file : Manual.files(Path.of("src/test/examples"), ".java")) {
+			arguments.add(file.toString());
+			if (file.toString().endsWith("Tests.java")) {
+				tests.add("example." + typeOf(Manual.read(file)));
+			}
+		}
 		ByteArrayOutputStream errors = new ByteArrayOutputStream();
 		ToolProvider.getSystemJavaCompiler().run(null, null, errors, arguments.toArray(String[]::new));
 		assertThat(errors.toString()).isEmpty();
-		// The page about tests names this file and its properties
+		// The page about tests names these properties
 		Files.writeString(EXAMPLES.resolve("application.properties"),
 				"lock.efficiency.backend=memory\n" + "lock.correctness.backend=memory");
 		TestExecutionSummary summary = run(tests);
@@ -116,7 +123,7 @@ class DocumentationTests {
 
 	@Test
 	void javaFragmentsAreCopiesOfTestedCode() {
-		List<String> sources = Stream.concat(Manual.files(Path.of("src/test/java"), ".java").stream(), Stream.of(BANK))
+		List<String> sources = Stream.concat(Manual.files(Path.of("src/test"), ".java").stream(), Stream.of(BANK))
 			.map((file) -> StringUtils.trimAllWhitespace(Manual.read(file)))
 			.toList();
 		assertThat(blocks("java")).filteredOn(DocumentationTests::isFragment)

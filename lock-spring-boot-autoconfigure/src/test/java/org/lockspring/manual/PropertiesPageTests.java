@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -40,12 +41,19 @@ class PropertiesPageTests {
 			.allSatisfy((property) -> assertThat(property).containsKey("description"));
 	}
 
-	/** The general properties, such as {@code lock.ttl}, precede the groups. */
+	/**
+	 * The general properties, such as {@code lock.ttl}, precede the groups. Properties
+	 * with the same default and description share a row.
+	 */
 	private static String table() {
 		return Manual.properties()
 			.stream()
 			.sorted(Comparator.comparing(PropertiesPageTests::isInGroup).thenComparing(PropertiesPageTests::name))
-			.map(PropertiesPageTests::row)
+			.collect(Collectors.groupingBy(PropertiesPageTests::cells, LinkedHashMap::new,
+					Collectors.mapping(PropertiesPageTests::name, Collectors.joining("`, `", "| `", "` "))))
+			.entrySet()
+			.stream()
+			.map((row) -> row.getValue() + row.getKey())
 			.collect(Collectors.joining("", HEADER, ""));
 	}
 
@@ -57,7 +65,7 @@ class PropertiesPageTests {
 		return (String) property.get("name");
 	}
 
-	private static String row(Map<String, Object> property) {
+	private static String cells(Map<String, Object> property) {
 		String typeName = ((String) property.get("type")).replaceAll("<.*", "");
 		Class<?> type = ClassUtils.resolveClassName(typeName, null);
 		String value = String.valueOf(property.getOrDefault("defaultValue", ""));
@@ -69,7 +77,7 @@ class PropertiesPageTests {
 				.map((constant) -> canonical(((Enum<?>) constant).name()))
 				.collect(Collectors.joining("`, `", " Values: `", "`."));
 		}
-		return "| `%s` | %s | %s |\n".formatted(name(property), value.isEmpty() ? "-" : "`" + value + "`", description);
+		return "| %s | %s |\n".formatted(value.isEmpty() ? "-" : "`" + value + "`", description);
 	}
 
 	private static String canonical(String constant) {
