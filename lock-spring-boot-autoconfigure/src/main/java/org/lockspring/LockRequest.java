@@ -99,7 +99,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 		}
 		if (shared && permits > 1) {
 			throw new IllegalArgumentException(
-					"shared cannot be combined with permits: a shared lock admits any " + "number of holders");
+					"shared cannot be combined with permits: a shared lock admits any number of holders");
 		}
 	}
 

@@ -144,7 +144,7 @@ public final class JdbcFencingGuard
 		}
 		if (retention.toSeconds() < 1) {
 			throw new InvalidLockDefinitionException("lock.fencing.jdbc.retention",
-					retention + " is shorter than one " + "second",
+					retention + " is shorter than one second",
 					"Make it longer than any holder can stall, for example 7d");
 		}
 		this.dataSource = (dataSource instanceof TransactionAwareDataSourceProxy proxy)

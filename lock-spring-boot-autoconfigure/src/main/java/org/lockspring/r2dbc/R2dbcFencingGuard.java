@@ -84,7 +84,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 			LockTables tables, @Nullable Duration retention) {
 		if (retention != null && retention.toSeconds() < 1) {
 			throw new InvalidLockDefinitionException("lock.fencing.jdbc.retention",
-					retention + " is shorter than one " + "second",
+					retention + " is shorter than one second",
 					"Make it longer than any holder can stall, for example 7d");
 		}
 		this.connectionFactory = connectionFactory;

@@ -82,7 +82,7 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 		if (retention.toSeconds() < 1) {
 			throw new InvalidLockDefinitionException("The retention of the fencing guard for Redis",
 					retention + " is shorter than one second",
-					"Make it longer than the longest critical section, for example " + "7d");
+					"Make it longer than the longest critical section, for example 7d");
 		}
 		this.redis = new StringRedisTemplate(new UnboundConnectionFactory(connectionFactory));
 		this.shards = new HiddenShards(connectionFactory);

@@ -235,7 +235,7 @@ class LockKeyTests {
 			#whole.vlaue      | Name has no property    | LockKeyTests$Name
 			#whole.value.code | String has no property  | java.lang.String
 			#name.trimm()     | no method trimm()       | java.lang.String
-			order(#id)        | order() on nothing      | T(com.example.Keys)
+			order(#id)        | without a target        | T(com.example.Keys)
 			#root.metod.name  | 'metod'                 | order:#{#id}
 			'a' + #names      | #names is not a single  | #names.!['order:' + #this]
 			a:#{#n}:#{#ids}   | its type is List        | #ids.!['order:' + #this]
@@ -243,7 +243,7 @@ class LockKeyTests {
 			'a' + #ids.![#this] | its type is List      | one lock per element
 			'a' + #maybe      | its type is Optional    | orElse
 			#map              | its type is Map         | #map['id']
-			T(acme.Keys).a(#n) | no class               | full name
+			T(acme.Keys).a(#n) | no class               | fully qualified
 			""")
 	void expressionThatAlwaysFailsIsRefusedWithTheFix(String key, String problem, String remedy) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
