@@ -203,7 +203,7 @@ class PermitsTests {
 		assertThatIllegalArgumentException().isThrownBy(() -> this.request.withMode(LockMode.CORRECTNESS))
 			.withMessageContaining("EFFICIENCY");
 		assertThatIllegalArgumentException().isThrownBy(() -> this.request.withPermits(0))
-			.withMessageContaining("1 to 100");
+			.withMessageContaining("between 1 and 100");
 	}
 
 	/** Holds all permits until it is killed. */
