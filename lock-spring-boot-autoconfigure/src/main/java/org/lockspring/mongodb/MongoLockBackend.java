@@ -91,8 +91,7 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		}
 		if (timeout.toMillis() < 1) {
 			throw new InvalidLockDefinitionException("lock.mongodb.timeout",
-					timeout + " is shorter than one millisecond",
-					"Set it to at least one millisecond, for example 5s");
+					timeout + " is shorter than one millisecond", "Set it to at least one millisecond, for example 5s");
 		}
 		this.factory = factory;
 		this.retention = retention;
