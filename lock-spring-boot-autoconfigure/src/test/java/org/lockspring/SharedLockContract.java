@@ -25,6 +25,7 @@ import org.lockspring.testing.Entries;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.awaitility.Awaitility.await;
 
 /** The part of {@link LockBackendContract} for stores with shared locks. */
 abstract class SharedLockContract extends NamedLockContract {
@@ -106,7 +107,9 @@ abstract class SharedLockContract extends NamedLockContract {
 		LockEntry former = acquire(attempt);
 		StoredLock group = backend().find(attempt.name());
 		assertThat(group.owner()).matches(LockBackend::isReaders);
-		assertThat(backend().findAll(this.id + ":{", 10)).extracting(StoredLock::name).containsExactly(attempt.name());
+		// One list can miss an entry that moves between servers
+		await().untilAsserted(() -> assertThat(backend().findAll(this.id + ":{", 10)).extracting(StoredLock::name)
+			.containsExactly(attempt.name()));
 		assertThat(backend().delete(group).toCompletableFuture().join()).isTrue();
 		LockEntry next = acquire(reader(LONG));
 		assertThat(Entries.renew(former, LONG)).isEqualTo(Ownership.EXPIRED);

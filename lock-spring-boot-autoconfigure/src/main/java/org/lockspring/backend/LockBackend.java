@@ -143,7 +143,8 @@ public interface LockBackend {
 
 	/**
 	 * Read the locks that all processes hold now. This method waits for the store, and
-	 * does not keep it from serving others.
+	 * does not keep it from serving others. The list is not a snapshot: it can miss a
+	 * lock that changes its holder or its server meanwhile.
 	 * @param prefix what the full names begin with: a namespace, a colon and a brace
 	 * @param limit the maximum number of locks
 	 * @return the locks, in any order

@@ -148,7 +148,7 @@ final class EtcdRequests {
 			return stored(entry, (seconds > 0) ? Duration.ofSeconds(seconds) : null);
 		}
 		catch (RuntimeException ex) {
-			throw failure(ex, "The lock holders cannot be listed", name);
+			throw failure(ex, "The lock holders cannot be read", name);
 		}
 	}
 
@@ -176,7 +176,7 @@ final class EtcdRequests {
 			return entries;
 		}
 		catch (RuntimeException ex) {
-			throw failure(ex, "The lock holders cannot be listed", prefix);
+			throw failure(ex, "The lock holders cannot be read", prefix);
 		}
 	}
 

@@ -240,7 +240,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return table("The lock holders cannot be listed").findAll(prefix, limit);
+		return table("The lock holders cannot be read").findAll(prefix, limit);
 	}
 
 	@Override

@@ -220,7 +220,7 @@ final class LockTable {
 	List<StoredLock> findAll(String prefix, int limit) {
 		Map<String, Object> range = SqlKey.range(prefix);
 		range.put("rows", Math.max(1, limit));
-		return call("The lock holders cannot be listed", (session) -> session.query(FIND_ALL, range)).stream()
+		return call("The lock holders cannot be read", (session) -> session.query(FIND_ALL, range)).stream()
 			.limit(limit)
 			.map((row) -> new StoredLock(row.text(0), row.text(1), row.number(2),
 					Duration.ofNanos(row.number(3) * 1000)))

@@ -265,7 +265,7 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return LockRequests.send("The lock holders cannot be listed", () -> collection().findAll(prefix, limit));
+		return LockRequests.send("The lock holders cannot be read", () -> collection().findAll(prefix, limit));
 	}
 
 	@Override

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,14 +29,19 @@ record EntryReader(BiFunction<String, String, List<?>> server) {
 
 	private static final Pattern SPECIAL = Pattern.compile("[*?\\[\\]\\\\]");
 
-	/** Read the entries whose names begin with a prefix, up to a limit. */
-	Collection<StoredLock> readAll(String prefix, int limit) {
+	private static final long UNREADABLE = -3;
+
+	/**
+	 * Read the entries whose names begin with a prefix, up to a limit.
+	 * @param lookUp finds an entry that the server has, but does not let a script read
+	 */
+	Collection<StoredLock> readAll(String prefix, int limit, Function<String, @Nullable StoredLock> lookUp) {
 		String pattern = SPECIAL.matcher(prefix).replaceAll("\\\\$0") + "*}";
 		// SCAN may return a key twice
 		Map<String, StoredLock> locks = new LinkedHashMap<>();
 		String cursor = "0";
 		do {
-			cursor = read(cursor, pattern, locks);
+			cursor = read(cursor, pattern, locks, lookUp);
 		}
 		while (!cursor.equals("0") && locks.size() < limit);
 		return locks.values();
@@ -44,16 +50,21 @@ record EntryReader(BiFunction<String, String, List<?>> server) {
 	/** Read the only entry that the server looks for. */
 	@Nullable StoredLock readOne() {
 		Map<String, StoredLock> locks = new LinkedHashMap<>();
-		read("", "", locks);
+		read("", "", locks, (name) -> null);
 		return locks.values().stream().findFirst().orElse(null);
 	}
 
-	private String read(String cursor, String pattern, Map<String, StoredLock> locks) {
+	private String read(String cursor, String pattern, Map<String, StoredLock> locks,
+			Function<String, @Nullable StoredLock> lookUp) {
 		List<?> answer = this.server.apply(cursor, pattern);
 		for (int i = 1; i < answer.size(); i += 3) {
 			String name = text(answer.get(i));
 			Matcher value = value(answer.get(i + 1));
 			long left = (Long) answer.get(i + 2);
+			if (left == UNREADABLE) {
+				locks.computeIfAbsent(name, lookUp);
+				continue;
+			}
 			locks.put(name,
 					new StoredLock(name, value.group(1), (value.group(2) != null) ? Long.valueOf(value.group(2)) : null,
 							(left > 0) ? Duration.ofMillis(left) : null));

@@ -141,7 +141,8 @@ final class LockScript {
 	 * Reads a part of all entries, for 1000 keys at a time so that others do not wait.
 	 * KEYS: a key on the server to read. ARGV: the cursor of {@code SCAN}, the pattern of
 	 * the names. Returns a list: the next cursor, and the name, the value and the ttl in
-	 * ms of each entry.
+	 * ms of each entry. The ttl is -3 if this server refuses to read the key, as while it
+	 * imports the key's slot.
 	 */
 	@SuppressWarnings("rawtypes")
 	private static final RedisScript<List> READ_ALL = RedisScript.of("""
@@ -153,6 +154,10 @@ final class LockScript {
 			    answer[#answer + 1] = key
 			    answer[#answer + 1] = held
 			    answer[#answer + 1] = redis.call('PTTL', key)
+			  elseif held then
+			    answer[#answer + 1] = key
+			    answer[#answer + 1] = ''
+			    answer[#answer + 1] = -3
 			  end
 			end
 			return answer

@@ -1,7 +1,9 @@
 package org.lockspring.redis;
 
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -210,8 +212,11 @@ public final class RedisLockBackend
 					"The backend 'redis' cannot list its locks, because the proxy at %s hides several servers"
 						.formatted(this.channels.address()));
 		}
+		// A key that moves between servers can be found on both
+		Set<String> names = new HashSet<>();
 		return read(() -> keysOnAllMasters(prefix).stream()
-			.flatMap((key) -> reader(key).readAll(prefix, limit).stream())
+			.flatMap((key) -> reader(key).readAll(prefix, limit, (name) -> reader(name).readOne()).stream())
+			.filter((lock) -> names.add(lock.name()))
 			.limit(limit)
 			.toList());
 	}
@@ -248,7 +253,7 @@ public final class RedisLockBackend
 		catch (RuntimeException ex) {
 			String remedy = RedisFailure.remedy(ex);
 			throw new LockUnavailableException(
-					"The lock holders cannot be listed: Redis at %s did not respond: %s. %s".formatted(
+					"The lock holders cannot be read: Redis at %s did not respond: %s. %s".formatted(
 							this.channels.address(), RedisFailure.describe(ex),
 							(remedy != null) ? remedy : "Check spring.data.redis.* and the server"),
 					ex, remedy == null);

@@ -300,7 +300,9 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return read(prefix, (reader) -> reader.readAll(prefix, Integer.MAX_VALUE)).stream().limit(limit).toList();
+		return read(prefix, (reader) -> reader.readAll(prefix, Integer.MAX_VALUE, (name) -> null)).stream()
+			.limit(limit)
+			.toList();
 	}
 
 	@Override
@@ -328,8 +330,7 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 			}
 		}
 		if (this.nodes.all().size() - failures.size() < quorum()) {
-			throw unavailable("The holders of locks", "are not known",
-					new Result(false, Map.of(), List.of(), failures));
+			throw unavailable("The lock holders", "cannot be read", new Result(false, Map.of(), List.of(), failures));
 		}
 		return entries.values().stream().filter((same) -> same.size() >= quorum()).map(this::combine).toList();
 	}

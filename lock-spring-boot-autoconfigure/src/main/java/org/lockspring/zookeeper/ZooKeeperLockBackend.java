@@ -220,7 +220,7 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 			return request.applyWithException(this.connection.session());
 		}
 		catch (Exception ex) {
-			throw this.connection.failure(ex, "The lock holders cannot be listed", this.connection.path(name));
+			throw this.connection.failure(ex, "The lock holders cannot be read", this.connection.path(name));
 		}
 	}
 
