@@ -36,7 +36,9 @@ class ExamplesOnSpringBoot3Tests {
 		Path docs = Path.of("../docs").toRealPath();
 		List<MatchResult> replacements = find(REPLACEMENT, docs.resolve("reference/spring-boot.md"));
 		List<String> sources = new ArrayList<>();
-		for (Path page : Manual.files(docs, ".md")) {
+		List<Path> pages = new ArrayList<>(Manual.files(docs, ".md"));
+		pages.add(docs.resolveSibling("README.md"));
+		for (Path page : pages) {
 			for (MatchResult example : find(EXAMPLE, page)) {
 				String source = example.group(1);
 				for (MatchResult replacement : replacements) {
