@@ -54,7 +54,7 @@ abstract class ReactiveLawsContract {
 			"OUTER REQUIRES_NEW CAUGHT: [ WRITE REVOKE ] READ", "REPEATABLE_READ: READ RIVAL [ WRITE_NEW ]",
 			"READ_ONLY_SNAPSHOT: READ RIVAL [ WRITE_NEW ]", "REPEATABLE_READ JDBC: READ [ WRITE ]",
 			"OUTER: [ READ BAD_SQL WRITE_NEW ]", "OUTER NESTED: [ READ BAD_SQL WRITE_NEW ]",
-			"OUTER REQUIRES_NEW OLDER_JDBC: [ AGAIN ] PARALLEL" })
+			"OUTER REQUIRES_NEW OLDER_JDBC: [ AGAIN ] PARALLEL", "EFFICIENCY OUTER JDBC: [ ] AGAIN OTHER_MODE" })
 	void shrunkProgramKeepsTheLaws(String program) {
 		assertThat(this.programs.check(program))
 			.matches((verdict) -> !verdict.violated() && !verdict.label().startsWith("unprotected"));

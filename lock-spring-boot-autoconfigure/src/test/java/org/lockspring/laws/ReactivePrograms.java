@@ -121,7 +121,8 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 				return Verdict.holds("not transparent: the claim starts the snapshot");
 			}
 			if (!result.equals(reference) && this.database.isInnoDb() && hasSnapshot(program)
-					&& program.has(Backend.JDBC) && program.has(Step.READ, Mode.EFFICIENCY) && !result.ran()) {
+					&& program.has(Backend.JDBC) && program.has(Step.READ, Mode.EFFICIENCY)
+					&& (!result.ran() || isLaterCallRefused(program, result))) {
 				return Verdict.holds("not transparent: the JDBC guard has replaced the claim in the snapshot");
 			}
 			return result.equals(reference) ? Verdict.holds("transparent")
@@ -142,6 +143,12 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 		};
 		return honest ? Verdict.holds(result.ran() ? result.outcome() : "refused")
 				: Verdict.violates("honest outcome", result.toString());
+	}
+
+	/** The transaction has read under an EFFICIENCY lock, before its first claim. */
+	private static boolean isLaterCallRefused(Program<Step> program, ReactiveRun.Result result) {
+		return program.has(Mode.EFFICIENCY) && program.has(Step.OTHER_MODE)
+				&& result.outcome().equals("ReactiveConflictException");
 	}
 
 	/** Count the documented limits under their own labels. */
