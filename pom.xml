@@ -231,7 +231,6 @@
 						<id>license</id>
 						<goals>
 							<goal>add-resource</goal>
-							<goal>add-test-resource</goal>
 						</goals>
 						<configuration>
 							<resources>

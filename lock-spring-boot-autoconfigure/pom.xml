@@ -565,6 +565,19 @@
 					<printSummary>false</printSummary>
 				</configuration>
 			</plugin>
+			<!-- For the test jars. Not in the parent: Surefire fails in a module that has test resources and no JUnit -->
+			<plugin>
+				<groupId>org.codehaus.mojo</groupId>
+				<artifactId>build-helper-maven-plugin</artifactId>
+				<executions>
+					<execution>
+						<id>license</id>
+						<goals>
+							<goal>add-test-resource</goal>
+						</goals>
+					</execution>
+				</executions>
+			</plugin>
 			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
 				<artifactId>maven-jar-plugin</artifactId>
