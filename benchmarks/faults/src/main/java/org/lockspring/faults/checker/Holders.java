@@ -44,8 +44,9 @@ public final class Holders {
 	}
 
 	/**
-	 * Of the second run, the grant came before its body began; of the first, after it was
-	 * asked for. Clocks that run apart have the allowance that a lease gives them.
+	 * A lock was granted after it was asked for, and before the body began. A worker may
+	 * stall in between, so two grants can be in another order than their bodies. Clocks
+	 * that run apart have the allowance that a lease gives them.
 	 */
 	static List<String> minHold(History history) {
 		long shortest = history.minHold().toNanos() * 99 / 100 - 2_000_000;
@@ -56,13 +57,16 @@ public final class Holders {
 			.filter((holding) -> holding.operation().workload().equals("job"))
 			.toList());
 		List<String> violations = new ArrayList<>();
-		@Nullable Holding last = null;
-		for (Holding run : runs) {
-			if (last != null && run.granted() - last.operation().start() < shortest) {
-				violations.add(String.format(Locale.ROOT, "%s ran at most %.1f ms after %s", run.operation().id(),
-						(run.granted() - last.operation().start()) / 1e6, last.operation().id()));
+		for (int i = 0; i < runs.size(); i++) {
+			Holding run = runs.get(i);
+			for (Holding earlier : runs.subList(0, i)) {
+				long longest = Math.max(run.granted() - earlier.operation().start(),
+						earlier.granted() - run.operation().start());
+				if (longest < shortest) {
+					violations.add(String.format(Locale.ROOT, "%s ran at most %.1f ms after %s", run.operation().id(),
+							longest / 1e6, earlier.operation().id()));
+				}
 			}
-			last = run;
 		}
 		return violations;
 	}

@@ -71,4 +71,21 @@ class HoldersTests {
 			.contains("b ran at most 591.0 ms after a");
 	}
 
+	@Test
+	void jobThatStallsAfterItsGrantMayBeginRightAfterItsSuccessor() {
+		Histories history = new Histories().held("stalled", "job", 0, 2290, 2320, 1L, false)
+			.held("next", "job", 2150, 2170, 2180, 2L);
+		assertThat(Promise.MIN_HOLD.violations(history.build())).isEmpty();
+	}
+
+	@Test
+	void stalledJobDoesNotHideOneThatRunsAgainTooSoon() {
+		Histories history = new Histories().held("stalled", "job", 0, 2290, 2320, 1L, false)
+			.held("a", "job", 2150, 2170, 2180, 2L)
+			.held("b", "job", 2400, 2410, 2420, 3L);
+		assertThat(Promise.MIN_HOLD.violations(history.build())).singleElement()
+			.asString()
+			.contains("b ran at most 260.0 ms after a");
+	}
+
 }
