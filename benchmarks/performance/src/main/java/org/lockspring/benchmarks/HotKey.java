@@ -22,7 +22,7 @@ final class HotKey implements Workload {
 
 	static final String SHARE = "smallest share of a JVM";
 
-	/** In ms. The compilers of four JVMs want both processors for as long as that. */
+	/** In ms for each JVM. The compilers of four JVMs can occupy two cores for 40 s. */
 	private static final int WARMUP = 15_000;
 
 	private final String id;
@@ -86,7 +86,7 @@ final class HotKey implements Workload {
 		try {
 			for (int i = 0; i < this.jvms; i++) {
 				running.add(Jvm.start(HotKeyProgram.class, contestant, session.redis().port(), this.threads, file,
-						session.smoke() ? 200 : WARMUP, (long) (seconds * 1000)));
+						session.smoke() ? 200 : WARMUP * this.jvms, (long) (seconds * 1000)));
 			}
 			running.forEach(Jvm::await);
 			running.forEach(Jvm::go);
