@@ -648,19 +648,37 @@
 
 	<profiles>
 		<profile>
-			<!-- Compares the library with the releases that .ci/build-releases builds, and runs all tests -->
+			<!-- Runs all tests, also those that need the jars of .ci/build-releases -->
 			<id>compatibility</id>
 			<properties>
 				<tests.excluded>large-model</tests.excluded>
+				<released.excluded/>
 			</properties>
 			<build>
 				<plugins>
 					<plugin>
+						<!-- .ci/check-api calls it for each release -->
 						<groupId>com.github.siom79.japicmp</groupId>
 						<artifactId>japicmp-maven-plugin</artifactId>
 						<version>${japicmp.version}</version>
 						<configuration>
+							<oldVersion>
+								<file>
+									<path>${project.basedir}/../target/releases/${released.commit}.jar</path>
+								</file>
+							</oldVersion>
 							<parameter>
+								<excludes>
+									<!-- No API -->
+									<exclude>org.lockspring.internal</exclude>
+									<!-- Records in interfaces are always public, but their outer class is package-private -->
+									<exclude>org.lockspring.core.LockLine$*</exclude>
+									<exclude>${released.excluded}</exclude>
+								</excludes>
+								<!-- japicmp cannot look up an excluded type that a class implements -->
+								<ignoreMissingClassesByRegularExpressions>
+									<pattern>org[.]lockspring[.].*</pattern>
+								</ignoreMissingClassesByRegularExpressions>
 								<onlyModified>true</onlyModified>
 								<breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
 								<breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
@@ -675,126 +693,6 @@
 								</overrideCompatibilityChangeParameters>
 							</parameter>
 						</configuration>
-						<executions>
-							<execution>
-								<id>ad6bae4</id>
-								<goals>
-									<goal>cmp</goal>
-								</goals>
-								<configuration>
-									<oldVersion>
-										<file>
-											<path>${project.basedir}/../target/releases/ad6bae4.jar</path>
-										</file>
-									</oldVersion>
-									<parameter>
-										<excludes>
-											<!-- No API -->
-											<exclude>org.lockspring.internal</exclude>
-											<!-- Package-private, and japicmp fails to look up its internal interfaces -->
-											<exclude>org.lockspring.autoconfigure.EngineMistakes</exclude>
-											<!-- Records in interfaces are always public, but their outer class is package-private -->
-											<exclude>org.lockspring.core.LockLine$*</exclude>
-										</excludes>
-									</parameter>
-								</configuration>
-							</execution>
-							<execution>
-								<id>b08d0f7</id>
-								<goals>
-									<goal>cmp</goal>
-								</goals>
-								<configuration>
-									<oldVersion>
-										<file>
-											<path>${project.basedir}/../target/releases/b08d0f7.jar</path>
-										</file>
-									</oldVersion>
-									<parameter>
-										<excludes>
-											<!-- No API -->
-											<exclude>org.lockspring.internal</exclude>
-											<!-- Records in interfaces are always public, but their outer class is package-private -->
-											<exclude>org.lockspring.core.LockLine$*</exclude>
-											<!-- Attributes with defaults -->
-											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#shared()</exclude>
-										</excludes>
-									</parameter>
-								</configuration>
-							</execution>
-							<execution>
-								<id>b94f3d8</id>
-								<goals>
-									<goal>cmp</goal>
-								</goals>
-								<configuration>
-									<oldVersion>
-										<file>
-											<path>${project.basedir}/../target/releases/b94f3d8.jar</path>
-										</file>
-									</oldVersion>
-									<parameter>
-										<excludes>
-											<!-- No API -->
-											<exclude>org.lockspring.internal</exclude>
-											<!-- Records in interfaces are always public, but their outer class is package-private -->
-											<exclude>org.lockspring.core.LockLine$*</exclude>
-											<!-- Attributes with defaults -->
-											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#shared()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
-										</excludes>
-									</parameter>
-								</configuration>
-							</execution>
-							<execution>
-								<id>56ccef5</id>
-								<goals>
-									<goal>cmp</goal>
-								</goals>
-								<configuration>
-									<oldVersion>
-										<file>
-											<path>${project.basedir}/../target/releases/56ccef5.jar</path>
-										</file>
-									</oldVersion>
-									<parameter>
-										<!-- The store SPI, for which b94f3d8 stands -->
-										<excludes>
-											<!-- No API -->
-											<exclude>org.lockspring.internal</exclude>
-											<exclude>org.lockspring.Acquisition*</exclude>
-											<exclude>org.lockspring.AllOrNothing*</exclude>
-											<exclude>org.lockspring.Assumption*</exclude>
-											<exclude>org.lockspring.BackendLease*</exclude>
-											<exclude>org.lockspring.BatchRenewal*</exclude>
-											<exclude>org.lockspring.HandingOver*</exclude>
-											<exclude>org.lockspring.LockAttempt*</exclude>
-											<exclude>org.lockspring.LockBackend*</exclude>
-											<exclude>org.lockspring.ReleaseSignals*</exclude>
-											<exclude>org.lockspring.RequestCheck*</exclude>
-											<exclude>org.lockspring.*.*Backend</exclude>
-											<exclude>org.lockspring.core.LockBackends</exclude>
-											<exclude>org.lockspring.core.LockTemplate#LockTemplate(org.lockspring.LockBackend,org.lockspring.core.LockSettings)</exclude>
-											<exclude>org.lockspring.redis.SignalConnection*</exclude>
-											<!-- Additions that japicmp mistakes for breaks: a class, and attributes with defaults -->
-											<exclude>org.lockspring.leader.LeaderElection</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#busyMessage()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#shared()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#fromNextTick()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#once()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#permits()</exclude>
-											<exclude>org.lockspring.annotation.DistributedLock#repeatFailed()</exclude>
-										</excludes>
-										<!-- Internal classes implement the excluded types -->
-										<ignoreMissingClassesByRegularExpressions>
-											<pattern>org[.]lockspring[.].*</pattern>
-										</ignoreMissingClassesByRegularExpressions>
-									</parameter>
-								</configuration>
-							</execution>
-						</executions>
 					</plugin>
 				</plugins>
 			</build>

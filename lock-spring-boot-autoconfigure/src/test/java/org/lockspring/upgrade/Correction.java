@@ -1,6 +1,5 @@
 package org.lockspring.upgrade;
 
-import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -156,7 +155,7 @@ enum Correction {
 	}
 
 	boolean covers(Difference difference, String fact) {
-		return List.of("BOTH", difference.release().name()).contains(this.against.name()) && fact.matches(this.facts)
+		return this.against.includes(difference.release()) && fact.matches(this.facts)
 				&& this.condition.test(difference);
 	}
 
@@ -167,7 +166,12 @@ enum Correction {
 
 	private enum Against {
 
-		THIRD, FOURTH, BOTH
+		THIRD, FOURTH, BOTH;
+
+		boolean includes(Release release) {
+			return (release.equals(Release.THIRD) && this != FOURTH)
+					|| (release.equals(Release.FOURTH) && this != THIRD);
+		}
 
 	}
 

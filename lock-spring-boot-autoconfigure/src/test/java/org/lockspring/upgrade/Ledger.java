@@ -33,10 +33,10 @@ final class Ledger implements AutoCloseable {
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
 				"management.health.redis.enabled=false"));
 		List<String> sources = new ArrayList<>();
-		if (compiledAgainst != Release.FIRST) {
+		if (compiledAgainst.number() >= 2) {
 			sources.add(OnceJobs.class.getName());
 		}
-		if (library.equals(Release.CURRENT) || compiledAgainst == Release.FOURTH) {
+		if (library.equals(Release.CURRENT) || compiledAgainst.number() >= 4) {
 			sources.add(NamedEditors.class.getName());
 			sources.add(SharedReaders.class.getName());
 			sources.add(Submissions.class.getName());

@@ -31,7 +31,7 @@ record LedgerDatabase(String platform, String url, String user, String password)
 	 * application that uses them.
 	 */
 	List<String> install(Release release, String... others) throws IOException {
-		for (String table : (release == Release.FIRST) ? List.of("lock", "fence") : List.of("lock", "fence", "run")) {
+		for (String table : (release.number() == 1) ? List.of("lock", "fence") : List.of("lock", "fence", "run")) {
 			jdbc().execute(Release.read(release.jar(),
 					"org/lockspring/jdbc/schema-%s-%s.sql".formatted(table, this.platform)));
 		}

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 import org.lockspring.LockRequest;
+import org.lockspring.manual.Manual;
 import org.lockspring.testing.TestJvm;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.function.ThrowingFunction;
@@ -29,15 +31,22 @@ import static org.assertj.core.api.Assertions.entry;
 /**
  * A commit that counts as released, and the programs that are compiled against its jar.
  */
-enum Release {
+record Release(int number, String commit) {
 
-	FIRST("56ccef5", LedgerProgram.class, FirstReleaseApiTests.class),
+	/** The releases in {@code .ci/releases}, oldest first. */
+	static final List<Release> ALL = Manual.read(Path.of("../.ci/releases"))
+		.lines()
+		.filter((line) -> line.matches("\\d.*"))
+		.map((line) -> line.split(" ", 2))
+		.map((words) -> new Release(Integer.parseInt(words[0]), words[1]))
+		.sorted(Comparator.comparingInt(Release::number))
+		.toList();
 
-	SECOND("b94f3d8", LedgerProgram.class, OnceJobs.class),
+	static final Release FIRST = ALL.get(0);
 
-	THIRD("b08d0f7", LedgerProgram.class, OnceJobs.class),
+	static final Release THIRD = ALL.get(2);
 
-	FOURTH("ad6bae4", LedgerProgram.class, OnceJobs.class, NamedEditors.class, SharedReaders.class, Submissions.class);
+	static final Release FOURTH = ALL.get(3);
 
 	/** The classes of the library under test. */
 	static final Path CURRENT = Path
@@ -45,14 +54,18 @@ enum Release {
 
 	private static final Map<Release, Path> compiled = new ConcurrentHashMap<>();
 
-	private final String commit;
+	/** Return the release with this number, and all later ones. */
+	static List<Release> since(int number) {
+		return ALL.subList(number - 1, ALL.size());
+	}
 
-	@SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
-	private final List<Class<?>> programs;
-
-	Release(String commit, Class<?>... programs) {
-		this.commit = commit;
-		this.programs = List.of(programs);
+	private List<Class<?>> programs() {
+		return switch (this.number) {
+			case 1 -> List.of(LedgerProgram.class, FirstReleaseApiTests.class);
+			case 2, 3 -> List.of(LedgerProgram.class, OnceJobs.class);
+			default -> List.of(LedgerProgram.class, OnceJobs.class, NamedEditors.class, SharedReaders.class,
+					Submissions.class);
+		};
 	}
 
 	Path jar() {
@@ -67,7 +80,7 @@ enum Release {
 	 */
 	TestJvm start(Path library, Class<?> program, List<String> arguments) {
 		Path classes = compiled.computeIfAbsent(this,
-				ThrowingFunction.of((release) -> compile(this.programs.stream().map(Release::source).toList())));
+				ThrowingFunction.of((release) -> compile(programs().stream().map(Release::source).toList())));
 		return start(classes, library, program, arguments);
 	}
 

@@ -28,8 +28,8 @@ import tools.jackson.databind.json.JsonMapper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
- * Runs the same programs on two releases and on the current library. Each difference that
- * an application can see needs a {@link Correction}.
+ * Runs the same programs on the releases since the third and on the current library. Each
+ * difference that an application can see needs a {@link Correction}.
  */
 @Tag("slow")
 @Tag("releases")
@@ -46,7 +46,7 @@ class ReleasedBehaviorTests {
 			"JPA_IDLE_INTERCEPTOR TRANSACTIONAL: STALE", "JDBC CLOSED_ON_DESTROY: DONE",
 			"REDIS EFFICIENCY CLOSED_ON_DESTROY: DONE");
 
-	private static final List<Release> RELEASES = List.of(Release.THIRD, Release.FOURTH);
+	private static final List<Release> RELEASES = Release.since(3);
 
 	private static final long SEED = Long.getLong("upgrade.seed", 1);
 
@@ -63,7 +63,8 @@ class ReleasedBehaviorTests {
 		Path classes = Release.THIRD.compile(sources(folder));
 		Map<Path, TestJvm> jvms = new HashMap<>();
 		try (RedisServer redis = RedisServer.start()) {
-			for (Path library : List.of(Release.THIRD.jar(), Release.FOURTH.jar(), Release.CURRENT)) {
+			for (Path library : Stream.concat(RELEASES.stream().map(Release::jar), Stream.of(Release.CURRENT))
+				.toList()) {
 				jvms.put(library, Release.start(classes, library, SmallRun.class,
 						List.of(list.toString(), results(folder, library).toString(), String.valueOf(redis.port()))));
 			}

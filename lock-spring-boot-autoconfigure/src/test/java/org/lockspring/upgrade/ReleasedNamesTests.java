@@ -17,7 +17,7 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.lockspring.LockMode;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -39,8 +39,12 @@ import static org.awaitility.Awaitility.await;
 @Tag("releases")
 class ReleasedNamesTests {
 
+	static final List<Release> ALL = Release.ALL;
+
+	static final List<Release> SINCE_SECOND = Release.since(2);
+
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	void propertiesKeepTheirNamesAndDefaults(Release release) throws IOException {
 		assertThat(defaults(release.jar())).containsEntry("lock.ttl", "30s");
 		Map<String, String> released = new HashMap<>(defaults(release.jar()));
@@ -67,7 +71,7 @@ class ReleasedNamesTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	void autoConfigurationsCanStillBeExcluded(Release release) throws IOException {
 		String imports = "META-INF/spring/" + AutoConfiguration.class.getName() + ".imports";
 		assertThat(Release.read(Release.CURRENT, imports).lines())
@@ -79,7 +83,7 @@ class ReleasedNamesTests {
 	 * aliases.
 	 */
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	@FieldSource("SINCE_SECOND")
 	void beansKeepTheirNames(Release release) throws IOException {
 		Set<String> released = beanNames(release.jar());
 		assertThat(released).contains("distributedLockTemplate", "connectionFactoryTransactionManager");
@@ -104,7 +108,7 @@ class ReleasedNamesTests {
 
 	/** japicmp accepts a constant that is no longer public. */
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	@FieldSource("SINCE_SECOND")
 	void constantsStayPublic(Release release) throws IOException {
 		List<String> released = publicFields(release.jar());
 		assertThat(released).contains("org.lockspring.core.LockShutdown.PHASE");
@@ -127,7 +131,7 @@ class ReleasedNamesTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	@FieldSource("SINCE_SECOND")
 	@UsesServer({ "redis", "postgresql" })
 	void metersAndEndpointsKeepTheirFields(Release release) throws IOException {
 		Set<String> released = observe(release, release.jar());

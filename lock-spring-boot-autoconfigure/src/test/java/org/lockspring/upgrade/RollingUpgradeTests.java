@@ -13,7 +13,7 @@ import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.lockspring.LockMode;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FreePorts;
@@ -38,6 +38,12 @@ import static org.awaitility.Awaitility.await;
 @UsesServer("postgresql")
 class RollingUpgradeTests {
 
+	static final List<Release> ALL = Release.ALL;
+
+	static final List<Release> SINCE_SECOND = Release.since(2);
+
+	static final List<Release> SINCE_FOURTH = Release.since(4);
+
 	private static final int TRANSFERS = 10;
 
 	private static final List<String> WITH_NAMED_LOCKS = List.of("redis", "jdbc", "transaction", "mongodb");
@@ -49,14 +55,14 @@ class RollingUpgradeTests {
 			"lockAssumptionReport", "lockTableCheck", "fenceTableCheck", "transactionFenceRegistrar");
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	@UsesServer("redis")
 	void redis(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "redis", "spring.data.redis.port=" + RedisServer.shared().port());
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	@UsesServer("redis")
 	void redlock(Release release) throws IOException {
 		try (RedisServers servers = RedisServers.start(3)) {
@@ -67,7 +73,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	@UsesServer("etcd")
 	void etcd(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "etcd", "lock.etcd.endpoints=" + EtcdServer.shared().endpoint(),
@@ -75,7 +81,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	@UsesServer("zookeeper")
 	void zooKeeper(Release release) throws Exception {
 		TestServers.started("zookeeper", Version.getVersion() + " (in this JVM)");
@@ -87,7 +93,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = { "FIRST", "SECOND", "THIRD" })
+	@FieldSource("SINCE_FOURTH")
 	@UsesServer("mongodb")
 	void mongoDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "mongodb", "lock.mongodb.timeout=30s",
@@ -95,26 +101,26 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	void jdbcOnPostgres(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "jdbc");
 	}
 
 	@ParameterizedTest
-	@EnumSource
+	@FieldSource("ALL")
 	@UsesServer("mariadb")
 	void jdbcOnMariaDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.mariaDb(), "jdbc");
 	}
 
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	@FieldSource("SINCE_SECOND")
 	void transactionOnPostgres(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "transaction");
 	}
 
 	@ParameterizedTest
-	@EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
+	@FieldSource("SINCE_SECOND")
 	@UsesServer("mariadb")
 	void transactionOnMariaDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.mariaDb(), "transaction");
@@ -133,15 +139,19 @@ class RollingUpgradeTests {
 				assertExclusion(release, old, current);
 				assertNamedLock(old, current, backend);
 				assertSharedLock(old, current, backend);
-				if (release == Release.FOURTH) {
+				if (release.number() >= 4) {
 					assertFourthFormat(old, current, backend);
+				}
+				if (release.number() >= 5) {
+					assertFifthFormat(old, current, "from-old");
+					assertFifthFormat(current, old, "from-current");
 				}
 				assertNoLostUpdate(database, old, current);
 				if (fenced) {
 					assertStaleTokenIsRefused(old, current);
 					assertStaleTokenIsRefused(current, old);
 				}
-				if (release != Release.FIRST) {
+				if (release.number() >= 2) {
 					assertDoneOnce(old, current, "first");
 					assertDoneOnce(current, old, "second");
 				}
@@ -154,7 +164,7 @@ class RollingUpgradeTests {
 
 	private static void assertExclusion(Release release, Ledger old, Ledger current) {
 		// The first release has other names for keys that need a hash
-		String longKey = "x".repeat((release == Release.FIRST) ? 150 : 300);
+		String longKey = "x".repeat((release.number() == 1) ? 150 : 300);
 		for (String key : List.of("job", "Zoë/{50%}: a\n\uD83D\uDD12", longKey)) {
 			for (LockMode mode : LockMode.values()) {
 				List<Long> tokens = List.of(exclude(old, current, key, mode), exclude(current, old, key, mode),
@@ -228,10 +238,23 @@ class RollingUpgradeTests {
 			.allMatch((response) -> response.contains("LockNotAcquiredException"));
 		assertSubmissions(old, current, "from-old");
 		assertSubmissions(current, old, "from-current");
-		// The old instance takes these two for one user
+		// The fourth release takes these two for one user
 		assertThat(Stream.of("1", "2")
 			.map((member) -> current.submit("/submit/body", "vote", Map.of("Login", "gateway", "X-Member", member))))
 			.containsOnly("accepted");
+	}
+
+	/** The digest of a request, and the label in the owner of the second lock. */
+	private static void assertFifthFormat(Ledger first, Ledger second, String order) {
+		Map<String, String> user = Map.of("Login", "ann");
+		assertThat(first.submit("/submit/stamped", order, user)).isEqualTo("accepted");
+		assertThat(second.submit("/submit/stamped", order, user)).as("only the digests are equal")
+			.contains("LockNotAcquiredException");
+		assertThat(first.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "1")))
+			.isEqualTo("accepted");
+		assertThat(second.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "2")))
+			.as("only the labels differ")
+			.isEqualTo("accepted");
 	}
 
 	private static void assertSubmissions(Ledger first, Ledger second, String order) {

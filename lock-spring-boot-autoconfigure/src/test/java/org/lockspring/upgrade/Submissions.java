@@ -2,6 +2,7 @@ package org.lockspring.upgrade;
 
 import java.security.Principal;
 import java.util.List;
+import java.util.UUID;
 
 import jakarta.servlet.Filter;
 import jakarta.servlet.http.HttpServletRequest;
@@ -36,6 +37,13 @@ class Submissions {
 		return "accepted";
 	}
 
+	/** Equal requests result in different arguments. */
+	@PostMapping("/submit/stamped")
+	@RejectDuplicates(within = "1h")
+	public String submitStamped(@RequestBody StampedOrder order) {
+		return "accepted";
+	}
+
 	/** The header {@code Login} names the principal. */
 	@Bean
 	static Filter login() {
@@ -52,6 +60,14 @@ class Submissions {
 	}
 
 	record Order(String id, List<Integer> lines) {
+	}
+
+	record StampedOrder(String id, List<Integer> lines) {
+
+		StampedOrder {
+			id = id + UUID.randomUUID();
+		}
+
 	}
 
 }
