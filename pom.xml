@@ -76,8 +76,6 @@
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
 		<spring-modulith.version>2.1.1</spring-modulith.version>
 		<spring-retry.version>2.0.12</spring-retry.version>
-		<!-- @InlineMe would be a dependency of every user -->
-		<error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:InlineMeSuggester:OFF -XepExcludedPaths:${lint.excluded}</error-prone>
 		<!-- Test JVMs at once, more than processors: most of their time the tests wait for a server -->
 		<forkCount>4</forkCount>
 		<!-- Tags of tests that only a profile runs -->
@@ -180,24 +178,6 @@
 
 	<build>
 		<plugins>
-			<plugin>
-				<groupId>org.codehaus.mojo</groupId>
-				<artifactId>properties-maven-plugin</artifactId>
-				<version>${properties-plugin.version}</version>
-				<executions>
-					<execution>
-						<phase>initialize</phase>
-						<goals>
-							<goal>read-project-properties</goal>
-						</goals>
-						<configuration>
-							<files>
-								<file>${maven.multiModuleProjectDirectory}/.mvn/lint.properties</file>
-							</files>
-						</configuration>
-					</execution>
-				</executions>
-			</plugin>
 			<!-- Every jar contains the license -->
 			<plugin>
 				<groupId>org.apache.maven.plugins</groupId>
@@ -243,19 +223,6 @@
 				</executions>
 			</plugin>
 			<plugin>
-				<groupId>io.spring.javaformat</groupId>
-				<artifactId>spring-javaformat-maven-plugin</artifactId>
-				<version>${spring-javaformat.version}</version>
-				<executions>
-					<execution>
-						<phase>validate</phase>
-						<goals>
-							<goal>validate</goal>
-						</goals>
-					</execution>
-				</executions>
-			</plugin>
-			<plugin>
 				<groupId>org.springframework.boot</groupId>
 				<artifactId>spring-boot-maven-plugin</artifactId>
 			</plugin>
@@ -263,28 +230,14 @@
 		<pluginManagement>
 			<plugins>
 				<plugin>
+					<groupId>io.spring.javaformat</groupId>
+					<artifactId>spring-javaformat-maven-plugin</artifactId>
+					<version>${spring-javaformat.version}</version>
+				</plugin>
+				<plugin>
 					<groupId>org.apache.maven.plugins</groupId>
 					<artifactId>maven-compiler-plugin</artifactId>
 					<configuration>
-						<fork>true</fork>
-						<showWarnings>true</showWarnings>
-						<compilerArgument>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:CustomContractAnnotations=org.springframework.lang.Contract</compilerArgument>
-						<compilerArgs combine.children="append">
-							<arg>-Xlint:all,-classfile,-processing,-serial,-try</arg>
-							<arg>-Werror</arg>
-							<arg>-XDcompilePolicy=simple</arg>
-							<arg>--should-stop=ifError=FLOW</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-							<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-							<arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-							<arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-						</compilerArgs>
 						<annotationProcessorPaths>
 							<path>
 								<groupId>org.springframework.boot</groupId>
@@ -294,24 +247,12 @@
 								<groupId>org.springframework.boot</groupId>
 								<artifactId>spring-boot-autoconfigure-processor</artifactId>
 							</path>
-							<path>
-								<groupId>com.google.errorprone</groupId>
-								<artifactId>error_prone_core</artifactId>
-								<version>${error-prone.version}</version>
-							</path>
-							<path>
-								<groupId>com.uber.nullaway</groupId>
-								<artifactId>nullaway</artifactId>
-								<version>${nullaway.version}</version>
-							</path>
 						</annotationProcessorPaths>
 					</configuration>
 					<executions>
 						<execution>
-							<!-- Error Prone without NullAway -->
 							<id>default-testCompile</id>
 							<configuration>
-								<compilerArgument>${error-prone} -Xep:NullAway:OFF</compilerArgument>
 								<proc>none</proc>
 							</configuration>
 						</execution>
@@ -342,6 +283,100 @@
 	</build>
 
 	<profiles>
+		<profile>
+			<!-- Checks the format, and compiles with Error Prone and NullAway: see .ci/lint -->
+			<id>lint</id>
+			<properties>
+				<!-- @InlineMe would be a dependency of every user -->
+				<error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:InlineMeSuggester:OFF -XepExcludedPaths:${lint.excluded}</error-prone>
+			</properties>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.codehaus.mojo</groupId>
+						<artifactId>properties-maven-plugin</artifactId>
+						<version>${properties-plugin.version}</version>
+						<executions>
+							<execution>
+								<phase>initialize</phase>
+								<goals>
+									<goal>read-project-properties</goal>
+								</goals>
+								<configuration>
+									<files>
+										<file>${maven.multiModuleProjectDirectory}/.mvn/lint.properties</file>
+									</files>
+								</configuration>
+							</execution>
+						</executions>
+					</plugin>
+					<plugin>
+						<groupId>io.spring.javaformat</groupId>
+						<artifactId>spring-javaformat-maven-plugin</artifactId>
+						<executions>
+							<execution>
+								<phase>validate</phase>
+								<goals>
+									<goal>validate</goal>
+								</goals>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+				<pluginManagement>
+					<plugins>
+						<plugin>
+							<groupId>org.apache.maven.plugins</groupId>
+							<artifactId>maven-compiler-plugin</artifactId>
+							<configuration>
+								<fork>true</fork>
+								<showWarnings>true</showWarnings>
+								<compilerArgument>${error-prone} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:CustomContractAnnotations=org.springframework.lang.Contract</compilerArgument>
+								<compilerArgs combine.children="append">
+									<arg>-Xlint:all,-classfile,-processing,-serial,-try</arg>
+									<arg>-Werror</arg>
+									<arg>-XDcompilePolicy=simple</arg>
+									<arg>--should-stop=ifError=FLOW</arg>
+									<arg>-J-XX:TieredStopAtLevel=1</arg>
+									<arg>-J-XX:+UseSerialGC</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+									<arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+									<arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+								</compilerArgs>
+								<annotationProcessorPaths combine.children="append">
+									<path>
+										<groupId>com.google.errorprone</groupId>
+										<artifactId>error_prone_core</artifactId>
+										<version>${error-prone.version}</version>
+									</path>
+									<path>
+										<groupId>com.uber.nullaway</groupId>
+										<artifactId>nullaway</artifactId>
+										<version>${nullaway.version}</version>
+									</path>
+								</annotationProcessorPaths>
+							</configuration>
+							<executions>
+								<execution>
+									<!-- Error Prone without NullAway -->
+									<id>default-testCompile</id>
+									<configuration>
+										<compilerArgument>${error-prone} -Xep:NullAway:OFF</compilerArgument>
+									</configuration>
+								</execution>
+							</executions>
+						</plugin>
+					</plugins>
+				</pluginManagement>
+			</build>
+		</profile>
 		<profile>
 			<!-- Runs the slow tests too: mvn -B -Pall verify -->
 			<id>all</id>
