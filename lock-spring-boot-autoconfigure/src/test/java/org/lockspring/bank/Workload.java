@@ -3,6 +3,7 @@ package org.lockspring.bank;
 import java.util.List;
 
 import org.lockspring.bank.Calls.Mix;
+import org.lockspring.testing.Repetitions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,9 +13,9 @@ final class Workload {
 	/**
 	 * The nested requests of each setup. Three quarters as many other ones precede them.
 	 */
-	private static final int REQUESTS = Integer.getInteger("bank.requests", 500);
+	private static final int REQUESTS = Repetitions.count("bank.requests", 160, 500);
 
-	private static final long SEED = Long.getLong("bank.seed", 1);
+	private static final long SEED = Repetitions.seed("bank.seed", 1);
 
 	private Workload() {
 	}

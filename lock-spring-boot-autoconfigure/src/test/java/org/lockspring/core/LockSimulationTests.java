@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.lockspring.testing.Repetitions;
 import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -34,6 +35,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 class LockSimulationTests {
 
 	private static final long RUNS = 5000;
+
+	private static final long OFFSET = Repetitions.seed(0) * RUNS;
 
 	private static final Logger engine = (Logger) LoggerFactory.getLogger(LockTemplate.class.getPackageName());
 
@@ -51,7 +54,7 @@ class LockSimulationTests {
 	@Test
 	void keepsTheRules() {
 		Long only = Long.getLong("simulation.seed");
-		long first = (only != null) ? only : 1;
+		long first = (only != null) ? only : OFFSET + 1;
 		long runs = (only != null) ? 1 : Long.getLong("simulation.runs", RUNS);
 		for (long run = 0; run < runs; run++) {
 			assertThat(LockSimulation.run(first + run)).isEmpty();
@@ -61,7 +64,7 @@ class LockSimulationTests {
 	@Test
 	void keepsTheRulesWithReaders() {
 		for (long run = 1; run <= Long.getLong("simulation.runs", RUNS / 5); run++) {
-			assertThat(LockSimulation.run(-run)).isEmpty();
+			assertThat(LockSimulation.run(-OFFSET - run)).isEmpty();
 		}
 	}
 

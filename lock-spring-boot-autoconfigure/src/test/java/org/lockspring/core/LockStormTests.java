@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.RespConnection;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -37,7 +38,7 @@ class LockStormTests {
 
 	private static final Log logger = LogFactory.getLog(LockStormTests.class);
 
-	private static final int ACQUISITIONS = Integer.getInteger("storm.acquisitions", 100_000);
+	private static final int ACQUISITIONS = Repetitions.count("storm.acquisitions", 25_000, 100_000);
 
 	private static final int THREADS = 6;
 
@@ -46,7 +47,7 @@ class LockStormTests {
 	@Test
 	@Timeout(300)
 	void nothingOverlapsAndNothingIsLeft() throws Exception {
-		long seed = Long.getLong("storm.seed", System.nanoTime());
+		long seed = Repetitions.seed("storm.seed", 1);
 		logger.info("The seed of this storm is " + seed);
 		Set<Thread> before = locksThreads();
 		long start = System.nanoTime();

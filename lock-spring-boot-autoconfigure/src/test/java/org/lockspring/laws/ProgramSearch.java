@@ -1,5 +1,6 @@
 package org.lockspring.laws;
 
+import org.lockspring.testing.Repetitions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -23,16 +24,17 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 
 	/**
 	 * Check programs that cover every valid pair of values, then random ones.
-	 * @param programs how many to check at least
+	 * @param programs how many a full run checks at least
 	 * @return the number of programs with each verdict
 	 */
 	Map<String, Integer> assertLawsHold(int programs) {
-		long seed = Long.getLong("laws.seed", 1);
+		long seed = Repetitions.seed("laws.seed", 1);
 		Random random = new Random(seed);
 		Set<List<Enum<?>>> pairs = new HashSet<>();
 		List<Program<S>> selected = new ArrayList<>(
 				generate(random).limit(CANDIDATES).filter((program) -> pairs.addAll(program.pairs())).toList());
-		generate(random).limit(Math.max(0, Integer.getInteger("laws.programs", programs) - selected.size()))
+		generate(random)
+			.limit(Math.max(0, Repetitions.count("laws.programs", programs / 4, programs) - selected.size()))
 			.forEach(selected::add);
 		Map<String, Integer> counts = new TreeMap<>();
 		Set<String> violations = new TreeSet<>();

@@ -16,6 +16,7 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.testing.Repetitions;
 import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.support.CronExpression;
 
@@ -27,7 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  */
 class CalendarModelTests {
 
-	private static final int SEEDS = Integer.getInteger("test.calendar-seeds", 40);
+	private static final int SEEDS = Repetitions.count("test.calendar-seeds", 15, 40);
 
 	private static final Logger logger = (Logger) LoggerFactory.getLogger(MissedRuns.class);
 
@@ -53,7 +54,8 @@ class CalendarModelTests {
 	}
 
 	private static void assertNoViolation(long first, long end) {
-		for (long seed = first; seed < end; seed++) {
+		long offset = Repetitions.seed(0) * SEEDS;
+		for (long seed = offset + first; seed < offset + end; seed++) {
 			assertThat(new CalendarModel(seed, VirtualRuns::new, ModelSchedule::periods).run()).as("seed " + seed)
 				.isEmpty();
 		}

@@ -26,6 +26,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.redis.RedlockHistory.Acquired;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.RedisServers;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.SteppedClock;
 import org.lockspring.testing.UsesServer;
 
@@ -63,7 +64,7 @@ class RedlockHistoryTests {
 		.withTtl(TTL)
 		.withAutoRenew(false);
 
-	private final long seed = Long.getLong("redlock.history.seed", System.nanoTime());
+	private final long seed = Repetitions.seed("redlock.history.seed", 1);
 
 	private final RedlockHistory history = new RedlockHistory();
 

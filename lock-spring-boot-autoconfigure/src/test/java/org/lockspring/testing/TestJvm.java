@@ -20,6 +20,8 @@ public final class TestJvm implements AutoCloseable {
 
 	private static final String CLASS_PATH = System.getProperty("java.class.path");
 
+	private static final List<String> SERIAL_GC = List.of("-XX:+UseSerialGC");
+
 	private final Path directory = ServerProcess.newDirectory("jvm");
 
 	private final ServerProcess process;
@@ -43,7 +45,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(Class<?> program, String... arguments) {
-		return new TestJvm(List.of(), List.of(), CLASS_PATH, program, List.of(arguments));
+		return new TestJvm(List.of(), SERIAL_GC, CLASS_PATH, program, List.of(arguments));
 	}
 
 	/**
@@ -57,7 +59,7 @@ public final class TestJvm implements AutoCloseable {
 		String classPath = Arrays.stream(CLASS_PATH.split(File.pathSeparator))
 			.filter((entry) -> !entry.endsWith(".jar") || libraries.test(Path.of(entry).getFileName().toString()))
 			.collect(Collectors.joining(File.pathSeparator));
-		return new TestJvm(List.of(), List.of(), classPath, program, List.of(arguments));
+		return new TestJvm(List.of(), SERIAL_GC, classPath, program, List.of(arguments));
 	}
 
 	/**
@@ -68,7 +70,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(String classPath, Class<?> program, List<String> arguments) {
-		return new TestJvm(List.of(), List.of("-XX:+UseSerialGC"), classPath, program, arguments);
+		return new TestJvm(List.of(), SERIAL_GC, classPath, program, arguments);
 	}
 
 	/**

@@ -21,6 +21,7 @@ import javax.tools.ToolProvider;
 
 import org.lockspring.LockRequest;
 import org.lockspring.manual.Manual;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.TestJvm;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.function.ThrowingFunction;
@@ -57,6 +58,11 @@ record Release(int number, String commit) {
 	/** Return the release with this number, and all later ones. */
 	static List<Release> since(int number) {
 		return ALL.subList(number - 1, ALL.size());
+	}
+
+	/** As {@link #since} in a full run, and otherwise only the newest release. */
+	static List<Release> newestOrSince(int number) {
+		return since(Repetitions.isFull() ? number : ALL.size());
 	}
 
 	private List<Class<?>> programs() {

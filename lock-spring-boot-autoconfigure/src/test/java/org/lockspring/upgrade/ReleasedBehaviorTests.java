@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
 import tools.jackson.core.type.TypeReference;
@@ -48,7 +49,7 @@ class ReleasedBehaviorTests {
 
 	private static final List<Release> RELEASES = Release.since(3);
 
-	private static final long SEED = Long.getLong("upgrade.seed", 1);
+	private static final long SEED = Repetitions.seed("upgrade.seed", 1);
 
 	private static final List<SmallProgram> programs = new ArrayList<>();
 
@@ -58,7 +59,7 @@ class ReleasedBehaviorTests {
 	@BeforeAll
 	static void runPrograms(@TempDir Path folder) throws IOException {
 		BROKEN_BY_FOURTH.stream().map(SmallProgram::parse).forEach(programs::add);
-		programs.addAll(SmallPrograms.generate(SEED, Integer.getInteger("upgrade.programs", 100)));
+		programs.addAll(SmallPrograms.generate(SEED, Repetitions.count("upgrade.programs", 40, 100)));
 		Path list = Files.write(folder.resolve("programs"), programs.stream().map(SmallProgram::toString).toList());
 		Path classes = Release.THIRD.compile(sources(folder));
 		Map<Path, TestJvm> jvms = new HashMap<>();

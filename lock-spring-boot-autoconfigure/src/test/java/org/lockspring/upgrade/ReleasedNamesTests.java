@@ -43,6 +43,9 @@ class ReleasedNamesTests {
 
 	static final List<Release> SINCE_SECOND = Release.since(2);
 
+	/** For the slower checks, which each release has passed against its predecessors. */
+	static final List<Release> NEWEST_OR_SINCE_SECOND = Release.newestOrSince(2);
+
 	@ParameterizedTest
 	@FieldSource("ALL")
 	void propertiesKeepTheirNamesAndDefaults(Release release) throws IOException {
@@ -108,7 +111,7 @@ class ReleasedNamesTests {
 
 	/** japicmp accepts a constant that is no longer public. */
 	@ParameterizedTest
-	@FieldSource("SINCE_SECOND")
+	@FieldSource("NEWEST_OR_SINCE_SECOND")
 	void constantsStayPublic(Release release) throws IOException {
 		List<String> released = publicFields(release.jar());
 		assertThat(released).contains("org.lockspring.core.LockShutdown.PHASE");
@@ -131,7 +134,7 @@ class ReleasedNamesTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("SINCE_SECOND")
+	@FieldSource("NEWEST_OR_SINCE_SECOND")
 	@UsesServer({ "redis", "postgresql" })
 	void metersAndEndpointsKeepTheirFields(Release release) throws IOException {
 		Set<String> released = observe(release, release.jar());

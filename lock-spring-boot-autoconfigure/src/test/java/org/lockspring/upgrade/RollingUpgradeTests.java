@@ -30,7 +30,8 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * One application in two JVMs, with a released jar and with the current library, on the
- * tables and rows of the release.
+ * tables and rows of the release. Except in a full run, older releases use only Redis and
+ * PostgreSQL.
  */
 @Tag("slow")
 @Tag("matrix")
@@ -40,9 +41,11 @@ class RollingUpgradeTests {
 
 	static final List<Release> ALL = Release.ALL;
 
-	static final List<Release> SINCE_SECOND = Release.since(2);
+	static final List<Release> NEWEST_OR_ALL = Release.newestOrSince(1);
 
-	static final List<Release> SINCE_FOURTH = Release.since(4);
+	static final List<Release> NEWEST_OR_SINCE_SECOND = Release.newestOrSince(2);
+
+	static final List<Release> NEWEST_OR_SINCE_FOURTH = Release.newestOrSince(4);
 
 	private static final int TRANSFERS = 10;
 
@@ -62,7 +65,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("NEWEST_OR_ALL")
 	@UsesServer("redis")
 	void redlock(Release release) throws IOException {
 		try (RedisServers servers = RedisServers.start(3)) {
@@ -73,7 +76,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("NEWEST_OR_ALL")
 	@UsesServer("etcd")
 	void etcd(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "etcd", "lock.etcd.endpoints=" + EtcdServer.shared().endpoint(),
@@ -81,7 +84,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("NEWEST_OR_ALL")
 	@UsesServer("zookeeper")
 	void zooKeeper(Release release) throws Exception {
 		TestServers.started("zookeeper", Version.getVersion() + " (in this JVM)");
@@ -93,7 +96,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("SINCE_FOURTH")
+	@FieldSource("NEWEST_OR_SINCE_FOURTH")
 	@UsesServer("mongodb")
 	void mongoDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "mongodb", "lock.mongodb.timeout=30s",
@@ -107,20 +110,20 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("NEWEST_OR_ALL")
 	@UsesServer("mariadb")
 	void jdbcOnMariaDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.mariaDb(), "jdbc");
 	}
 
 	@ParameterizedTest
-	@FieldSource("SINCE_SECOND")
+	@FieldSource("NEWEST_OR_SINCE_SECOND")
 	void transactionOnPostgres(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "transaction");
 	}
 
 	@ParameterizedTest
-	@FieldSource("SINCE_SECOND")
+	@FieldSource("NEWEST_OR_SINCE_SECOND")
 	@UsesServer("mariadb")
 	void transactionOnMariaDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.mariaDb(), "transaction");

@@ -23,6 +23,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.annotation.SubmissionFailurePredicate;
 import org.lockspring.testing.Examples;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.web.SubmissionPairs.Difference;
 import org.lockspring.web.SubmissionPairs.Handler;
 import org.lockspring.web.SubmissionPairs.Pair;
@@ -45,7 +46,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SubmissionContract {
 
-	private static final int PAIRS = Integer.getInteger("test.submission-pairs", 1000);
+	private static final int PAIRS = Repetitions.count("test.submission-pairs", 250, 1000);
 
 	SubmissionServers servers;
 
@@ -78,7 +79,7 @@ abstract class SubmissionContract {
 
 	@Test
 	void equalPairRunsOnceAndAnyOtherTwiceAsWithoutTheAnnotation() {
-		long seed = Long.getLong("test.seed", 66);
+		long seed = Repetitions.seed(66);
 		List<Handler> handlers = new ArrayList<>(handlers());
 		handlers
 			.addAll(List.of(Handler.json("/buy", true), Handler.json("/entity", true), Handler.json("/stamped", true),
