@@ -76,10 +76,10 @@
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
 		<spring-modulith.version>2.1.1</spring-modulith.version>
 		<spring-retry.version>2.0.12</spring-retry.version>
-		<!-- Test JVMs at once, more than processors: most of their time the tests wait for a server -->
-		<forkCount>4</forkCount>
+		<!-- Test JVMs at once. Each loads and compiles the same classes again -->
+		<forkCount>3</forkCount>
 		<!-- Tags of tests that only a profile runs -->
-		<tests.excluded>slow,large-model</tests.excluded>
+		<tests.excluded>extended,slow,large-model</tests.excluded>
 		<!-- The campaign, the benchmarks and the stacks use the servers of the tests: their profiles set "package" -->
 		<test-jar.phase>none</test-jar.phase>
 		<!-- Only the sample is an application: spring-boot:run with -am passes the other modules by -->
@@ -263,6 +263,8 @@
 					<artifactId>maven-surefire-plugin</artifactId>
 					<configuration>
 						<excludedGroups>${tests.excluded}</excludedGroups>
+						<!-- The same order on every machine, with the long classes of "web" and "upgrade" first -->
+						<runOrder>reversealphabetical</runOrder>
 						<!-- The log of a test class is in target/surefire-reports -->
 						<redirectTestOutputToFile>true</redirectTestOutputToFile>
 						<!-- Lets TestServersListener print to the console -->
@@ -378,9 +380,18 @@
 			</build>
 		</profile>
 		<profile>
+			<!-- Runs all fast tests, which need no installed server: mvn -B -Pextended verify -->
+			<id>extended</id>
+			<properties>
+				<tests.excluded>slow,large-model</tests.excluded>
+			</properties>
+		</profile>
+		<profile>
 			<!-- Runs the slow tests too: mvn -B -Pall verify -->
 			<id>all</id>
 			<properties>
+				<!-- More than processors, because these tests often wait for a server -->
+				<forkCount>4</forkCount>
 				<tests.excluded>releases,large-model</tests.excluded>
 			</properties>
 		</profile>

@@ -702,6 +702,7 @@
 			<id>mutation</id>
 			<properties>
 				<skipTests>true</skipTests>
+				<tests.excluded>slow,large-model</tests.excluded>
 				<pitest.version>1.30.2</pitest.version>
 				<pitest-junit5.version>1.2.3</pitest-junit5.version>
 				<!-- Properties, so that the command line can select a slice -->

@@ -7,11 +7,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** The jar {@code backend-contract} has only the test classes that the pom lists. */
+@Tag("extended")
 class BackendContractJarTests {
 
 	private static final Path CLASSES = Path.of("target/test-classes");

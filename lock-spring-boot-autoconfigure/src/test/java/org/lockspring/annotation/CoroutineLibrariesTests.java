@@ -20,6 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Class paths without the libraries that coroutines need.
  */
+@Tag("extended")
 class CoroutineLibrariesTests {
 
 	@Test

@@ -6,6 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.time.Duration;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The places of an annotation, and their precedence.
  */
+@Tag("extended")
 class LockLookupTests {
 
 	@ParameterizedTest

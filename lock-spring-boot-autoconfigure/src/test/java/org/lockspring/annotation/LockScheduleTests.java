@@ -1,5 +1,6 @@
 package org.lockspring.annotation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Scheduled methods that block the scheduler while they wait for a lock.
  */
+@Tag("extended")
 @ExtendWith(OutputCaptureExtension.class)
 class LockScheduleTests {
 

@@ -1,5 +1,6 @@
 package org.lockspring.annotation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
@@ -19,6 +20,7 @@ import static org.mockito.BDDMockito.given;
 /**
  * Tests of an application that replace its locked beans.
  */
+@Tag("extended")
 @SpringBootTest(classes = LockedBeanReplacementTests.Application.class)
 class LockedBeanReplacementTests {
 

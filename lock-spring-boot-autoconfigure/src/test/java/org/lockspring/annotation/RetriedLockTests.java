@@ -11,6 +11,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -47,6 +48,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * A lock with {@code minHold} on a method with {@code @Retryable}.
  */
+@Tag("extended")
 class RetriedLockTests {
 
 	private final Work work = new Work();

@@ -2,6 +2,7 @@ package org.lockspring.annotation;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.springframework.context.annotation.Configuration;
@@ -14,6 +15,7 @@ import org.springframework.util.Assert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Each attempt has a transaction of its own, although all share one lease. */
+@Tag("extended")
 class RetriedOnceTests {
 
 	@Test

@@ -2,6 +2,7 @@ package org.lockspring.annotation;
 
 import java.util.concurrent.CompletableFuture;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockMode;
@@ -23,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 /**
  * Work that the application cannot do once stops it at startup.
  */
+@Tag("extended")
 class WorkOnceStartTests {
 
 	static ApplicationContextRunner withDatabase(Class<?> bean) {

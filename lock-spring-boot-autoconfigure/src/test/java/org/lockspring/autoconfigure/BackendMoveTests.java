@@ -50,6 +50,7 @@ import static org.mockito.BDDMockito.willAnswer;
 import static org.mockito.Mockito.spy;
 
 /** Locks that move to another store because the class path has changed. */
+@Tag("extended")
 @UsesServer({ "h2", "redis" })
 class BackendMoveTests {
 

@@ -30,6 +30,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 /** A lock that is held for long: renewed, lost, taken by another instance. */
+@Tag("extended")
 @UsesServer("redis")
 @ExtendWith(OutputCaptureExtension.class)
 class HeldLockTests {

@@ -2,6 +2,7 @@ package org.lockspring.autoconfigure;
 
 import java.util.UUID;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ import static org.lockspring.LockMode.CORRECTNESS;
 import static org.lockspring.LockMode.EFFICIENCY;
 
 /** One key in both modes, while the modes have different backends. */
+@Tag("extended")
 @UsesServer("h2")
 class ModeConflictTests {
 

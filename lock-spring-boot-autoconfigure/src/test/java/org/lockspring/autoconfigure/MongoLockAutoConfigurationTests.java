@@ -40,6 +40,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /** The selection of the backend 'mongodb', and the features that rest on it. */
+@Tag("extended")
 class MongoLockAutoConfigurationTests {
 
 	private static final String EFFICIENCY = "lock.efficiency.backend=mongodb";

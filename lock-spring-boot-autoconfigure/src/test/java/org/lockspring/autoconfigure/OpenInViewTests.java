@@ -29,6 +29,7 @@ import jakarta.persistence.OneToMany;
 import org.hibernate.SessionFactory;
 import org.hibernate.stat.Statistics;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * each request, a pool of ten connections. Each request reads its account before it calls
  * the locked method.
  */
+@Tag("extended")
 @UsesServer("h2")
 @ExtendWith(OutputCaptureExtension.class)
 @SpringBootTest(classes = OpenInViewTests.Application.class, webEnvironment = WebEnvironment.RANDOM_PORT,

@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +27,7 @@ import org.springframework.core.env.MapPropertySource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Conditions agree with the binder, and lists of addresses tolerate how people type. */
+@Tag("extended")
 @UsesServer("h2")
 class PropertySpellingTests {
 

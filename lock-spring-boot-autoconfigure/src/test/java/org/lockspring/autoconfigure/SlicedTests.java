@@ -3,6 +3,7 @@ package org.lockspring.autoconfigure;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.annotation.DistributedLock;
@@ -29,6 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Tests of a user that start a slice of an application with locks, where no Redis runs.
  */
+@Tag("extended")
 @TestPropertySource(properties = "spring.data.redis.port=1")
 class SlicedTests {
 

@@ -9,6 +9,7 @@ import javax.sql.DataSource;
 import jakarta.transaction.Status;
 import jakarta.transaction.SystemException;
 import jakarta.transaction.UserTransaction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.fail;
 
 /** What {@code lock.on-mistake=fail} does with the risks that docs/limits.md lists. */
+@Tag("extended")
 @UsesServer("h2")
 class GapTests {
 

@@ -29,6 +29,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 
 /** A holder checks whether a bill is paid. The replica never receives the payment. */
+@Tag("extended")
 @UsesServer("h2")
 class ReplicaReadTests {
 

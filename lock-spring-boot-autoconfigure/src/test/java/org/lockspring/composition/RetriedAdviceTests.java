@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
@@ -21,6 +22,7 @@ import org.springframework.util.Assert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Spring Retry precedes {@code @Transactional}, and so the library's transaction too. */
+@Tag("extended")
 @UsesServer("h2")
 class RetriedAdviceTests {
 

@@ -37,6 +37,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 /** An {@code @Async} deposit with its own lock, which its submitter has passed to it. */
+@Tag("extended")
 @UsesServer("h2")
 @ExtendWith(OutputCaptureExtension.class)
 class TaskLockTests {

@@ -42,6 +42,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The backend 'jdbc' keeps and releases a lock whose tenant was chosen before the call.
  */
+@Tag("extended")
 @UsesServer("h2")
 class TenantRenewalTests {
 

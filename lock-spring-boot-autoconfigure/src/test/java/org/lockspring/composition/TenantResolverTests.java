@@ -10,6 +10,7 @@ import org.aspectj.lang.annotation.Aspect;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.cfg.MultiTenancySettings;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
@@ -35,6 +36,7 @@ import org.springframework.transaction.annotation.Transactional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Hibernate asks for the tenant when a transaction begins. */
+@Tag("extended")
 @UsesServer("h2")
 class TenantResolverTests {
 

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.Arguments;
@@ -48,6 +49,7 @@ import static org.awaitility.Awaitility.await;
  * Every kind of caller gets the same treatment for every kind of lock. The threads are
  * real, and the clock is virtual. Another process makes the lock {@code b} busy.
  */
+@Tag("extended")
 @ParameterizedClass
 @MethodSource("combinations")
 class CallerContractTests {

@@ -32,6 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code -Dsimulation.runs=1000000} simulates that many. Runs with negative seeds have
  * readers.
  */
+@Tag("extended")
 class LockSimulationTests {
 
 	private static final long RUNS = 5000;

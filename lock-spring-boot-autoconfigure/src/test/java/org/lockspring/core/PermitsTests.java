@@ -35,6 +35,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.awaitility.Awaitility.await;
 
 /** Locks that several callers hold at once. */
+@Tag("extended")
 @UsesServer({ "redis", "postgresql" })
 class PermitsTests {
 

@@ -20,6 +20,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** The properties {@code lock.tables.*}. */
+@Tag("extended")
 class TableNamesTests {
 
 	private static final String ALL = "lock.tables.initialize=always";

@@ -12,6 +12,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -56,6 +57,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
  * Components of Spring Integration in two instances of one application, which share only
  * the store of the locks.
  */
+@Tag("extended")
 @UsesServer({ "redis", "h2" })
 class IntegrationComponentsTests {
 

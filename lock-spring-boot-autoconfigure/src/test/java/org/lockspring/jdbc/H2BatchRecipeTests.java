@@ -2,9 +2,11 @@ package org.lockspring.jdbc;
 
 import java.util.UUID;
 
+import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.UsesServer;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
+@Tag("extended")
 @UsesServer("h2")
 class H2BatchRecipeTests extends BatchRecipeContract {
 

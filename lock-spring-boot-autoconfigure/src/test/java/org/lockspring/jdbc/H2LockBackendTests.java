@@ -5,8 +5,10 @@ import java.util.UUID;
 import javax.sql.DataSource;
 
 import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.UsesServer;
 
+@Tag("extended")
 @UsesServer("h2")
 class H2LockBackendTests extends JdbcLockBackendContract {
 

@@ -2,6 +2,7 @@ package org.lockspring.jdbc;
 
 import java.io.IOException;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
@@ -28,6 +29,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** The webhook of docs/guide/web.md, whose work includes other work that is done once. */
+@Tag("extended")
 @SpringBootTest(classes = WebhookRecipeTests.Application.class,
 		properties = { "lock.efficiency.backend=memory", "lock.correctness.backend=memory", "spring.data.redis.port=1",
 				"spring.datasource.generate-unique-name=true" })

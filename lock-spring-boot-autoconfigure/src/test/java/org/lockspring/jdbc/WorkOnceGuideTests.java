@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.LockRun;
@@ -28,6 +29,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** The recipe of docs/guide/jobs.md, in an application with JPA. */
+@Tag("extended")
 @SpringBootTest(classes = WorkOnceGuideTests.Application.class,
 		properties = { "lock.efficiency.backend=memory", "lock.correctness.backend=memory", "spring.data.redis.port=1",
 				"spring.datasource.generate-unique-name=true", "management.endpoints.web.exposure.include=locks",

@@ -16,6 +16,7 @@ import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
 import org.hibernate.event.spi.EventType;
 import org.hibernate.type.Type;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
@@ -47,6 +48,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
  * An interceptor keeps a prefix in the column {@code secret}, and a listener changes
  * nothing. Each request has read its entity before the lock.
  */
+@Tag("extended")
 @UsesServer("h2")
 class InterceptedEntityTests {
 

@@ -6,6 +6,7 @@ import org.hibernate.SessionFactory;
 import org.hibernate.boot.MetadataSources;
 import org.hibernate.boot.registry.StandardServiceRegistryBuilder;
 import org.hibernate.event.spi.EventSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.internal.report.Reporter;
@@ -16,6 +17,7 @@ import org.lockspring.testing.UsesServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Enhancement can leave a collection's field null. Spring has no property for that. */
+@Tag("extended")
 @UsesServer("h2")
 class LazyCollectionFieldTests {
 

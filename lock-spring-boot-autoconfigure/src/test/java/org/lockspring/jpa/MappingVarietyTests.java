@@ -26,6 +26,7 @@ import org.hibernate.annotations.Formula;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.annotations.UpdateTimestamp;
 import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
@@ -46,6 +47,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 /** Identifiers and columns that the generated programs do not have. */
+@Tag("extended")
 @UsesServer("h2")
 class MappingVarietyTests {
 

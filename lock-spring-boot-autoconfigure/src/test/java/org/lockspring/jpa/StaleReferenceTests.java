@@ -20,6 +20,7 @@ import jakarta.persistence.PrimaryKeyJoinColumn;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
 import org.hibernate.annotations.SQLRestriction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** References whose stored value cannot be told from one read of their entity. */
+@Tag("extended")
 @UsesServer("h2")
 @ExtendWith(OutputCaptureExtension.class)
 class StaleReferenceTests {

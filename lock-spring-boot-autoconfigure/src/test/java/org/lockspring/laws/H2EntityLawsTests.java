@@ -1,6 +1,7 @@
 package org.lockspring.laws;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.carts.Carts.Cart;
@@ -12,6 +13,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("extended")
 @UsesServer({ "h2", "redis" })
 class H2EntityLawsTests extends EntityLawsContract {
 

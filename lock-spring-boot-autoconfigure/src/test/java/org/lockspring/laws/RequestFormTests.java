@@ -1,5 +1,6 @@
 package org.lockspring.laws;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockMode;
@@ -23,6 +24,7 @@ import org.springframework.web.bind.annotation.RestController;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Spring MVC binds a form to a managed entity before the handler acquires its lock. */
+@Tag("extended")
 @UsesServer("h2")
 @DirtiesContext
 @AutoConfigureMockMvc

@@ -8,6 +8,7 @@ import de.bwaldvogel.mongo.MongoServer;
 import de.bwaldvogel.mongo.backend.memory.MemoryBackend;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.mongodb.core.MongoTemplate;
 
@@ -15,6 +16,7 @@ import org.springframework.data.mongodb.core.MongoTemplate;
  * Runs on a Java implementation of the MongoDB protocol, so that a build without MongoDB
  * still tests the mapping of ids and filters.
  */
+@Tag("extended")
 @UsesServer("mongo-java-server")
 class FencedDocumentsTests extends FencedDocumentsContract {
 

@@ -26,6 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Each period ends with exactly one commit or one MISSED record, whatever happens to the
  * application. {@code -Dtest.calendar-seeds=1000} runs more lives.
  */
+@Tag("extended")
 class CalendarModelTests {
 
 	private static final int SEEDS = Repetitions.count("test.calendar-seeds", 15, 40);

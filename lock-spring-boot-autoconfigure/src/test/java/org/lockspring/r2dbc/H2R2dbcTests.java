@@ -4,8 +4,10 @@ import java.util.UUID;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.UsesServer;
 
+@Tag("extended")
 @UsesServer("h2")
 class H2R2dbcTests extends FencedR2dbcTransactionContract {
 

@@ -3,6 +3,7 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
@@ -21,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /** A master of a Cluster, and its replica, change places. */
+@Tag("extended")
 @UsesServer("redis")
 class RedisClusterFailoverTests {
 

@@ -30,6 +30,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /** Waiting callers are notified of a release, over one connection. */
+@Tag("extended")
 @UsesServer("redis")
 @ExtendWith(OutputCaptureExtension.class)
 class RedisSignalsTests {

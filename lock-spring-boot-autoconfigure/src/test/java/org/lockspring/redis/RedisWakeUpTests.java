@@ -22,6 +22,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 /** What lies between the release of one process and the body of the next. */
+@Tag("extended")
 @UsesServer("redis")
 class RedisWakeUpTests {
 

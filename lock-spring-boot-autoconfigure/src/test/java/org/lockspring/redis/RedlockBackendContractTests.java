@@ -3,11 +3,13 @@ package org.lockspring.redis;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.UsesServer;
 
+@Tag("extended")
 @UsesServer("redis")
 class RedlockBackendContractTests extends LockBackendContract {
 

@@ -5,6 +5,7 @@ import java.util.UUID;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
@@ -26,6 +27,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What the servers' clocks can do, and what not.
  */
+@Tag("extended")
 @UsesServer("redis")
 class RedlockClockTests {
 

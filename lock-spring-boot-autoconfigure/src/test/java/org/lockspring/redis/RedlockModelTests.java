@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * Explores the protocol of tokens over several nodes completely, for few nodes and few
  * attempts. Says nothing about more of them, or about what the model leaves out: time.
  */
+@Tag("extended")
 class RedlockModelTests {
 
 	@Test

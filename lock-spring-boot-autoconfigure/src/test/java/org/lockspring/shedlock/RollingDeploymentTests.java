@@ -17,6 +17,7 @@ import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
@@ -46,6 +47,7 @@ import static org.awaitility.Awaitility.await;
  * The rolling deployments that docs/guide/migration.md describes, with instances of two
  * versions side by side.
  */
+@Tag("extended")
 class RollingDeploymentTests {
 
 	private static final int ROUNDS = 5;

@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.sql.contract.SqlDialectContract;
 import org.lockspring.testing.UsesServer;
@@ -13,6 +14,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** The contract notices the mistakes that the author of a dialect could make. */
+@Tag("extended")
 @UsesServer("h2")
 class BrokenDialectTests {
 

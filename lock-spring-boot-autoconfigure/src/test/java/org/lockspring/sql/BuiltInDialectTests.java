@@ -9,6 +9,7 @@ import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 
+@Tag("extended")
 class BuiltInDialectTests {
 
 	@Nested

@@ -6,11 +6,13 @@ import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Disabled;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.fencing.StaleFencingTokenException;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+@Tag("extended")
 class StandardDialectTests {
 
 	private static final List<SqlDialect> STANDARD = List.of(SqlDialect.standard("HSQL Database Engine"));

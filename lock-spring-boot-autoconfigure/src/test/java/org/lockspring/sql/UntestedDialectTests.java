@@ -31,6 +31,7 @@ import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
 /** Oracle and SQL Server, as far as that is possible without their servers. */
+@Tag("extended")
 @UsesServer("h2")
 class UntestedDialectTests {
 

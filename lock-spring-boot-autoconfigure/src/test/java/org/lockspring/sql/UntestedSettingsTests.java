@@ -28,6 +28,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** How the answers of Oracle and SQL Server are judged. No server has given them. */
+@Tag("extended")
 class UntestedSettingsTests {
 
 	private static final Duration LONG = Duration.ofHours(1);

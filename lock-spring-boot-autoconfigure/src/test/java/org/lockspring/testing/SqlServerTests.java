@@ -7,10 +7,12 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("extended")
 class SqlServerTests {
 
 	@Nested
@@ -34,6 +36,7 @@ class SqlServerTests {
 	}
 
 	@Nested
+	@Tag("slow")
 	@UsesServer("mariadb")
 	class MariaDb {
 

@@ -15,6 +15,7 @@ import org.lockspring.transaction.ManyLocks.Shape;
  * Ten times the locks in one transaction cost at most 15 times as much. The measure is
  * the memory that the thread allocates, which does not depend on the machine's load.
  */
+@Tag("extended")
 @UsesServer("h2")
 class ManyLocksTests {
 

@@ -20,7 +20,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
-@Tag("slow")
 @UsesServer("postgresql")
 class PostgresTransactionFenceTests extends TransactionFenceContract {
 
@@ -44,6 +43,7 @@ class PostgresTransactionFenceTests extends TransactionFenceContract {
 	 * released the lock themselves.
 	 */
 	@ParameterizedTest
+	@Tag("slow")
 	@ValueSource(booleans = { true, false })
 	void nextHolderReadsWhatACommitWithoutAnAnswerHasWritten(boolean claimOnAcquire) throws Exception {
 		PGSimpleDataSource database = (PGSimpleDataSource) newDatabase();

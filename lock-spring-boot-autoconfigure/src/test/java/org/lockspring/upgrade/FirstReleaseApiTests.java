@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockException;
@@ -53,6 +54,7 @@ import static org.awaitility.Awaitility.await;
  * Code as users wrote it for {@code 56ccef5}. {@link ReleasedBinaryTests} also compiles
  * it against that release, so it may use nothing newer.
  */
+@Tag("extended")
 @SuppressWarnings("deprecation")
 class FirstReleaseApiTests {
 

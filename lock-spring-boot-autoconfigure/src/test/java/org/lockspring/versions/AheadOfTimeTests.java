@@ -1,5 +1,6 @@
 package org.lockspring.versions;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
@@ -21,6 +22,7 @@ import org.springframework.javapoet.ClassName;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** That processing inspects every member of every bean, also those that nobody calls. */
+@Tag("extended")
 class AheadOfTimeTests {
 
 	@Test

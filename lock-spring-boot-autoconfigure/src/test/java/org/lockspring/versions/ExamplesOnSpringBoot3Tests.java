@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 
 import javax.tools.ToolProvider;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lockspring.manual.Manual;
@@ -23,6 +24,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 /**
  * Compiles the manual's classes with the replacements that it lists for Spring Boot 3.
  */
+@Tag("extended")
 class ExamplesOnSpringBoot3Tests {
 
 	private static final Pattern EXAMPLE = Pattern.compile("(?ms)^```java\n(import .*?)^```$");

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import org.springframework.asm.ClassWriter;
@@ -31,6 +32,7 @@ import static org.assertj.core.api.Assertions.assertThat;
  * {@code .ci/spring-boot} runs this with other versions, and adds the module for Spring
  * Boot 3.
  */
+@Tag("extended")
 class LinkageTests {
 
 	private static final Path CLASSES = Path.of("target/classes");

@@ -2,6 +2,7 @@ package org.lockspring.web;
 
 import java.security.Principal;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.annotation.DistributedLock;
@@ -33,6 +34,7 @@ import org.springframework.web.server.WebSession;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
+@Tag("extended")
 class ReactiveDuplicatesTests extends DuplicatesContract {
 
 	@Override

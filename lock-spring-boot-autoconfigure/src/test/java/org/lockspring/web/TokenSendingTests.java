@@ -12,6 +12,7 @@ import com.sun.net.httpserver.HttpServer;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +48,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 /**
  * However the clients are configured, they send the tokens or the application is told.
  */
+@Tag("extended")
 class TokenSendingTests {
 
 	private static final SslBundle BUNDLE = SslBundle.of(SslStoreBundle.NONE);

@@ -6,10 +6,12 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.test.TestingServer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.testing.UsesServer;
 
+@Tag("extended")
 @UsesServer("zookeeper")
 class ZooKeeperLockBackendContractTests extends LockBackendContract {
 

@@ -25,6 +25,7 @@ import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatExceptionOfType
 import org.awaitility.Awaitility.await
 import org.junit.jupiter.api.BeforeEach
+import org.junit.jupiter.api.Tag
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.params.ParameterizedTest
 import org.junit.jupiter.params.provider.ValueSource
@@ -58,6 +59,7 @@ private val soon = Duration.ofSeconds(20)
 private fun isLocked(key: String) = redis.command("EXISTS", "app:{$key}") == 1L
 
 /** Functions that suspend, on a real Redis. */
+@Tag("extended")
 @UsesServer("redis")
 class SuspendFunctionTests {
 

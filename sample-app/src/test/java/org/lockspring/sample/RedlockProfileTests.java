@@ -3,6 +3,7 @@ package org.lockspring.sample;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.core.LockBackends;
 import org.lockspring.redis.RedlockBackend;
@@ -19,6 +20,7 @@ import org.springframework.web.context.WebApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+@Tag("extended")
 @SpringBootTest({ "spring.datasource.url=jdbc:h2:mem:redlock-ledger", "ledger.interest-cron=-",
 		"lock.redlock.node-timeout=5s" })
 @ActiveProfiles("redlock")

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.UUID;
 
 import io.lettuce.core.RedisClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+@Tag("extended")
 class EmbeddedRedisTests {
 
 	private final int port = FreePort.find();

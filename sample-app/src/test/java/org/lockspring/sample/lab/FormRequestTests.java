@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -30,6 +31,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
  * Sends the requests of the page's forms without a browser. It has the configuration of
  * {@code TransactionProfileTests}, so that they can share an application context.
  */
+@Tag("extended")
 @SpringBootTest({ "spring.datasource.url=jdbc:h2:mem:transaction-ledger", "ledger.interest-cron=-",
 		"lock.wait-time=1m" })
 @ActiveProfiles("transaction")
