@@ -34,3 +34,6 @@ jobs:
           export HOME=/root
           git config --global --add safe.directory "$PWD"
           .ci/run all
+        env:
+          # A release and a manual run keep the fixed seeds
+          LOCK_TEST_SEED: ${{ github.event_name == 'schedule' && github.run_number || '' }}

@@ -17,5 +17,5 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      # The README's test command. With CI=true, the tests of servers that are not installed would fail
-      - run: env -u CI mvn -B verify
+      # The linter, and all tests that need no installed server
+      - run: mvn -B -Plint,extended verify

@@ -49,7 +49,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /** The contracts of shared and named locks, under the settings that applications have. */
 @Tag("slow")
-@Tag("matrix")
 class SharedAndNamedLocksTests {
 
 	@ParameterizedTest

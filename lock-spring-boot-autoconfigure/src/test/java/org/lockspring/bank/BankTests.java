@@ -10,7 +10,6 @@ import org.lockspring.testing.UsesServer;
  * The seed repeats the calls, but not their interleaving.
  */
 @Tag("slow")
-@Tag("matrix")
 @UsesServer("redis")
 class BankTests {
 

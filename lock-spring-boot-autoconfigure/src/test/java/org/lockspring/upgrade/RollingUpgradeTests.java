@@ -34,7 +34,6 @@ import static org.awaitility.Awaitility.await;
  * PostgreSQL.
  */
 @Tag("slow")
-@Tag("matrix")
 @Tag("releases")
 @UsesServer("postgresql")
 class RollingUpgradeTests {
