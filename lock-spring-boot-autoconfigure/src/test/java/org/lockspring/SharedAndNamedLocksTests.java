@@ -23,8 +23,11 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.redis.RedisLockBackend;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PgBouncer;
@@ -158,6 +161,18 @@ class SharedAndNamedLocksTests {
 		@Override
 		protected LockBackend backend() {
 			return store;
+		}
+
+		/** Each renewal changes the entry of the group, while the others look for it. */
+		@Test
+		void readersThatRenewTogetherKeepTheirLocks() throws Exception {
+			together(4, (thread) -> {
+				LockEntry entry = acquireWhenFree(reader(LONG));
+				for (int round = 0; round < 50; round++) {
+					assertThat(Entries.renew(entry, LONG)).isEqualTo(Ownership.HELD);
+				}
+				assertThat(release(entry)).isEqualTo(Ownership.HELD);
+			});
 		}
 
 	}

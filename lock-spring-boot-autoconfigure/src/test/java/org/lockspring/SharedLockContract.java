@@ -179,7 +179,7 @@ abstract class SharedLockContract extends NamedLockContract {
 		return overlaps;
 	}
 
-	private LockAttempt reader(Duration ttl) {
+	LockAttempt reader(Duration ttl) {
 		assumeShared();
 		return new LockAttempt(this.id + ":{key}", UUID.randomUUID().toString(), LockMode.EFFICIENCY, ttl, "'key'",
 				true);

@@ -342,7 +342,7 @@ final class LockTable {
 	private <T> T tryOnce(EntryPath path, Function<JdbcSession, T> statements) {
 		return path.database().callUnlessBlocked((session) -> {
 			this.known = session.database();
-			return statements.apply(session);
+			return DirtyReads.avoid(session, statements);
 		});
 	}
 
