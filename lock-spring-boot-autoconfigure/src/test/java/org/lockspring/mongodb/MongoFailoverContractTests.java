@@ -2,6 +2,7 @@ package org.lockspring.mongodb;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockBackendContract;
 import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
@@ -22,6 +24,7 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 /** The contract on a replica set of three, whose primary was killed under a lock. */
 @Tag("slow")
@@ -43,8 +46,13 @@ class MongoFailoverContractTests extends LockBackendContract {
 		backend = new MongoLockBackend(database, Duration.ofDays(7), Duration.ofMinutes(1));
 		survivor = Entries.granted(backend, attemptOf("first"));
 		MongoServer.primary(members).kill();
-		// Waits for the election, which would otherwise outlast a short ttl
-		Entries.renew(survivor, LongTtl.VALUE);
+		// Waits for the election, which would otherwise outlast a short ttl. Like the
+		// library, it
+		// repeats a renewal that has timed out
+		Ownership renewed = await().atMost(Duration.ofMinutes(3))
+			.ignoreExceptionsMatching((ex) -> ex instanceof LockUnavailableException failure && failure.isRetryable())
+			.until(() -> Entries.renew(survivor, LongTtl.VALUE), Objects::nonNull);
+		assertThat(renewed).isEqualTo(Ownership.HELD);
 	}
 
 	@AfterAll

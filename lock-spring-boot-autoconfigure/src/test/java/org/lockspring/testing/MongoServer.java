@@ -100,7 +100,10 @@ public final class MongoServer implements AutoCloseable {
 		MongoServer first = servers.get(0);
 		first.admin(new Document("replSetInitiate", new Document("_id", "rs").append("members", members)
 			.append("settings", Document.parse("{ electionTimeoutMillis: 3000, heartbeatIntervalMillis: 500 }"))));
-		first.await(() -> servers.stream().anyMatch(MongoServer::isPrimary));
+		// Without the primary, a member that still copies its data could not complete a
+		// majority
+		first.await(() -> servers.stream().filter(MongoServer::isPrimary).count() == 1
+				&& servers.stream().filter((server) -> server.reports("secondary")).count() == size - 1);
 		return servers;
 	}
 
@@ -143,8 +146,12 @@ public final class MongoServer implements AutoCloseable {
 	}
 
 	public boolean isPrimary() {
+		return reports("isWritablePrimary");
+	}
+
+	private boolean reports(String state) {
 		try {
-			return admin(new Document("hello", 1)).getBoolean("isWritablePrimary");
+			return admin(new Document("hello", 1)).getBoolean(state, false);
 		}
 		catch (MongoException ex) {
 			return false;
