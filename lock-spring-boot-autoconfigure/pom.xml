@@ -698,7 +698,7 @@
 			</build>
 		</profile>
 		<profile>
-			<!-- Mutation tests, see CONTRIBUTING.md: mvn -Pmutation -pl lock-spring-boot-autoconfigure test -->
+			<!-- Mutation tests, see docs/internals/testing.md: mvn -Pmutation -pl lock-spring-boot-autoconfigure test -->
 			<id>mutation</id>
 			<properties>
 				<skipTests>true</skipTests>
