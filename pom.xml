@@ -269,8 +269,9 @@
 						<redirectTestOutputToFile>true</redirectTestOutputToFile>
 						<!-- Lets TestServersListener print to the console -->
 						<forkNode implementation="org.apache.maven.plugin.surefire.extensions.SurefireForkNodeFactory"/>
-						<!-- No test runs long enough for the optimizing compiler to pay -->
-						<argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+						<!-- No test runs long enough for the optimizing compiler to pay. Without it, the code cache
+							would shrink to 48 MB, and the JVM would compile the same methods again and again -->
+						<argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=512m</argLine>
 					</configuration>
 				</plugin>
 				<plugin>
