@@ -64,7 +64,7 @@ class CalendarModelTests {
 
 	private static String firstViolation(Function<Instant, VirtualRuns> store,
 			Function<ModelSchedule, RunPeriods> parser) {
-		return LongStream.range(0, 60)
+		return LongStream.range(0, SEEDS)
 			.boxed()
 			.flatMap((seed) -> new CalendarModel(seed, store, parser).run().stream())
 			.findFirst()
