@@ -46,9 +46,8 @@ class MongoFailoverContractTests extends LockBackendContract {
 		backend = new MongoLockBackend(database, Duration.ofDays(7), Duration.ofMinutes(1));
 		survivor = Entries.granted(backend, attemptOf("first"));
 		MongoServer.primary(members).kill();
-		// Waits for the election, which would otherwise outlast a short ttl. Like the
-		// library, it
-		// repeats a renewal that has timed out
+		// Waits for the election, which would otherwise outlast a short ttl. A renewal
+		// that times out is repeated, as the library would do
 		Ownership renewed = await().atMost(Duration.ofMinutes(3))
 			.ignoreExceptionsMatching((ex) -> ex instanceof LockUnavailableException failure && failure.isRetryable())
 			.until(() -> Entries.renew(survivor, LongTtl.VALUE), Objects::nonNull);
