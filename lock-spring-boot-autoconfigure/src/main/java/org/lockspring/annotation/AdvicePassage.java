@@ -1,9 +1,9 @@
 package org.lockspring.annotation;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 import org.aopalliance.intercept.MethodInvocation;
@@ -25,7 +25,7 @@ final class AdvicePassage {
 	private final CallPath path;
 
 	/** The starts of this call's runs; {@code null} without {@code once}. */
-	private final @Nullable Set<Instant> runs;
+	private final @Nullable List<Instant> runs;
 
 	/** Whether the method has returned to the advice. */
 	private volatile boolean returned;
@@ -40,7 +40,7 @@ final class AdvicePassage {
 		this.beans = beans;
 		this.method = method;
 		this.path = path;
-		this.runs = method.isOnce() ? ConcurrentHashMap.newKeySet() : null;
+		this.runs = method.isOnce() ? new CopyOnWriteArrayList<>() : null;
 	}
 
 	/** Continue at a position, and return to the advice in front of it. */
@@ -98,7 +98,7 @@ final class AdvicePassage {
 	}
 
 	/** Return the runs that advice may continue by calling the method again. */
-	Set<Instant> runs() {
+	List<Instant> runs() {
 		return Objects.requireNonNull(this.runs);
 	}
 

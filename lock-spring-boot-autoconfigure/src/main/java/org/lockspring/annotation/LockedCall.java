@@ -4,7 +4,6 @@ import java.lang.reflect.Method;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 import org.aopalliance.intercept.MethodInvocation;
@@ -291,7 +290,7 @@ final class LockedCall {
 		}
 
 		@Override
-		public Set<Instant> runs() {
+		public List<Instant> runs() {
 			return LockedCall.this.passage.runs();
 		}
 

@@ -1,7 +1,7 @@
 package org.lockspring.internal;
 
 import java.time.Instant;
-import java.util.Set;
+import java.util.List;
 
 /**
  * The call of a run-once method that advice may let proceed several times. It is no
@@ -9,7 +9,10 @@ import java.util.Set;
  */
 public interface RepeatableWork {
 
-	/** Return the modifiable set of the times at which this call has started a run. */
-	Set<Instant> runs();
+	/**
+	 * Return the modifiable list of the times at which this call has started a run. Runs
+	 * in different databases can start in the same millisecond.
+	 */
+	List<Instant> runs();
 
 }

@@ -4,7 +4,7 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -195,7 +195,7 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 		Instant now = this.store.now();
 		RunWork<T> work = new RunWork<>(job.periods().isPeriodic() ? job.periods().containing(now) : null, callback,
 				lease);
-		Set<Instant> own = (callback instanceof RepeatableWork call) ? call.runs() : new HashSet<>();
+		List<Instant> own = (callback instanceof RepeatableWork call) ? call.runs() : new ArrayList<>();
 		AtomicReference<@Nullable LockRun> found = new AtomicReference<>();
 		// A failed run that is not repeated stays, but advice may retry the call
 		boolean remembered = !job.repeatFailed();

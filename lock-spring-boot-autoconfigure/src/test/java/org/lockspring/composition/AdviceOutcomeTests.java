@@ -1,5 +1,7 @@
 package org.lockspring.composition;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +13,7 @@ import javax.sql.DataSource;
 import com.baomidou.dynamic.datasource.toolkit.DynamicDataSourceContextHolder;
 import jakarta.validation.ConstraintViolationException;
 import jakarta.validation.constraints.AssertTrue;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.AfterReturning;
 import org.aspectj.lang.annotation.AfterThrowing;
@@ -27,10 +30,14 @@ import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RejectDuplicates;
+import org.lockspring.backend.RunStore;
+import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.testing.PausingCache;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cache.Cache;
@@ -202,10 +209,11 @@ class AdviceOutcomeTests {
 	@Test
 	void adviceThatLoopsOverDatabasesRepeatsOnlyItsOwnRunAndIsReported() {
 		DataSource north = ThreadDataSources.database("lock", "fence", "run");
-		withTenant(north, "memory", Rounds.class, EachTenant.class).run((context) -> {
+		withTenant(north, "memory", Rounds.class, EachTenant.class, StoppedClock.class).run((context) -> {
 			Rounds rounds = context.getBean(Rounds.class);
 			rounds.run("first", List.of("north", "north"));
 			assertThat(balance(north)).isEqualTo(102);
+			context.getBean(StoppedClock.class).tick();
 			rounds.run("first", List.of("south", "north"));
 			assertThat(balance(north)).as("the run of an earlier call").isEqualTo(102);
 			assertThat(Wallets.reports(context)).isEmpty();
@@ -387,6 +395,26 @@ class AdviceOutcomeTests {
 				proceedAs(tenant, method);
 			}
 			return null;
+		}
+
+	}
+
+	/** Starts all runs in one millisecond, as a fast machine can. */
+	static class StoppedClock {
+
+		private Instant now = Instant.now();
+
+		void tick() {
+			this.now = this.now.plusMillis(1);
+		}
+
+		@Bean
+		RunStore runStore(DataSource database, BeanFactory beans) {
+			ProxyFactory store = new ProxyFactory(
+					new JdbcRunStore(database, beans, Duration.ofMinutes(1), Duration.ofDays(90)));
+			store.addAdvice(
+					(MethodInterceptor) (call) -> call.getMethod().getName().equals("now") ? this.now : call.proceed());
+			return (RunStore) store.getProxy();
 		}
 
 	}
