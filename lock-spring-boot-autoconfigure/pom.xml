@@ -677,7 +677,7 @@
 								</excludes>
 								<!-- japicmp cannot look up an excluded type that a class implements -->
 								<ignoreMissingClassesByRegularExpressions>
-									<pattern>org[.]lockspring[.].*</pattern>
+									<pattern>${released.missing}</pattern>
 								</ignoreMissingClassesByRegularExpressions>
 								<onlyModified>true</onlyModified>
 								<breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
