@@ -9,7 +9,8 @@ import org.springframework.data.redis.core.script.RedisScript;
  * clients repeat commands after a reconnect, and uses keys of one slot only. None has a
  * shebang, so that a server whose memory is full still renews and releases locks. Redis
  * does not roll back, so every command that can be refused precedes the one that sets the
- * entry.
+ * entry. While its slot migrates, a script fails as soon as it uses a key that it has
+ * deleted or emptied, so none does that.
  * <p>
  * A sharding proxy routes a script by its first key, so that is always the entry. The
  * proxy of Alibaba Cloud accepts only literal commands and {@code KEYS[n]} in a call.

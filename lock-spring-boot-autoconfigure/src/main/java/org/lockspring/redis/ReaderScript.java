@@ -33,11 +33,13 @@ final class ReaderScript {
 			own = own > now and own
 			""";
 
-	/** Lets the entry end with the last reader, and sets {@code left} to that time. */
+	/**
+	 * Lets the set end with the last reader, and sets {@code left} to that time. A valid
+	 * reader must be in the set.
+	 */
 	private static final String FOLLOW_READERS = """
 			redis.call('ZREMRANGEBYSCORE', KEYS[2], '-inf', digits(now))
-			local last = redis.call('ZREVRANGE', KEYS[2], 0, 0, 'WITHSCORES')
-			local left = last[2] and tonumber(last[2]) - now or 0
+			local left = tonumber(redis.call('ZREVRANGE', KEYS[2], 0, 0, 'WITHSCORES')[2]) - now
 			redis.call('PEXPIRE', KEYS[2], digits(left))
 			""";
 
@@ -87,18 +89,21 @@ final class ReaderScript {
 
 	/** Removes a reader. Returns as {@link LockScript#RELEASE}. */
 	static final RedisScript<Long> RELEASE = RedisScript.of(REQUIRE_OWN + """
-			redis.call('ZREM', KEYS[2], ARGV[1])
+			local second = redis.call('ZREVRANGE', KEYS[2], 1, 1, 'WITHSCORES')
+			if second[2] and tonumber(second[2]) > now then
+			  redis.call('ZREM', KEYS[2], ARGV[1])
 			""" + FOLLOW_READERS + """
-			if left > 0 then
 			  return redis.call('PEXPIRE', KEYS[1], digits(left))
 			end
+			redis.call('DEL', KEYS[2])
 			redis.call('DEL', KEYS[1])
 			""" + PUBLISH, Long.class);
 
-	/** Adds a writer that waits. */
+	/** Adds a writer that waits, also on a full server, as {@link #RENEW} does. */
 	static final RedisScript<Long> RESERVE = RedisScript.of(START + """
-			redis.call('ZREMRANGEBYSCORE', KEYS[3], '-inf', digits(now))
+			redis.call('ZREM', KEYS[3], '')
 			redis.call('ZADD', KEYS[3], digits(now + ARGV[2]), ARGV[1])
+			redis.call('ZREMRANGEBYSCORE', KEYS[3], '-inf', digits(now))
 			if redis.call('PTTL', KEYS[3]) < tonumber(ARGV[2]) then
 			  redis.call('PEXPIRE', KEYS[3], ARGV[2])
 			end
