@@ -344,7 +344,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	/** Return whether no caller holds a lock or waits for one. */
 	boolean isIdle() {
-		return this.engine.lines().isIdle();
+		return this.sections.isIdle();
 	}
 
 	/**

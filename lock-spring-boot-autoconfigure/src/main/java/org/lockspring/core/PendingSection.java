@@ -64,6 +64,9 @@ final class PendingSection {
 	/** The keys whose refusal a participant has repaired. */
 	private @Nullable Set<String> repaired;
 
+	/** Whether a shutdown waits for this call. */
+	private boolean asking;
+
 	private volatile boolean cancelled;
 
 	private volatile boolean done;
@@ -145,6 +148,8 @@ final class PendingSection {
 			fail(ex);
 			return;
 		}
+		this.asking = true;
+		this.sections.beginAsking();
 		acquire(this.call.since());
 	}
 
@@ -243,6 +248,14 @@ final class PendingSection {
 			last = new NoLease(this.unlocked);
 		}
 		this.section = new LockedSection(Objects.requireNonNull(last), this.leases);
+		finish();
+	}
+
+	private void finish() {
+		if (this.asking) {
+			this.asking = false;
+			this.sections.endAsking();
+		}
 		this.done = true;
 	}
 
@@ -306,7 +319,7 @@ final class PendingSection {
 			this.failure = ex;
 		}
 		finally {
-			this.done = true;
+			finish();
 		}
 	}
 

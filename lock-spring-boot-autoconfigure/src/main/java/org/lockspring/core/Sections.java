@@ -3,6 +3,7 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 import org.apache.commons.logging.Log;
@@ -30,6 +31,9 @@ final class Sections {
 	private final TaskLocks tasks;
 
 	private final SharedKeys shared;
+
+	/** The calls that ask for their locks, also while they are in no queue. */
+	private final AtomicInteger asking = new AtomicInteger();
 
 	private volatile boolean granting = true;
 
@@ -207,6 +211,24 @@ final class Sections {
 	}
 
 	// Shutdown
+
+	/**
+	 * Count a call before its first {@link #prepare}. It then either learns of a
+	 * shutdown, or the shutdown waits for it.
+	 */
+	void beginAsking() {
+		this.asking.incrementAndGet();
+	}
+
+	void endAsking() {
+		this.asking.decrementAndGet();
+	}
+
+	/** Return whether no caller holds a lock or asks for one. */
+	boolean isIdle() {
+		// In this order, because a call holds its locks before it stops asking
+		return this.asking.get() == 0 && this.engine.lines().isIdle();
+	}
 
 	/**
 	 * Begin or stop granting locks to new callers. A critical section that holds a lock

@@ -78,6 +78,30 @@ class LockShutdownTests {
 		template.get().close();
 	}
 
+	/** Such a caller has passed the check for the shutdown, and is in no queue yet. */
+	@Test
+	void callerCountsFromItsAdmissionUntilItIsRefused() {
+		AtomicReference<LockTemplate> template = new AtomicReference<>();
+		List<Boolean> idle = new CopyOnWriteArrayList<>();
+		LeaseParticipant observer = new LeaseParticipant() {
+
+			@Override
+			public void acquiring(LockRequest request) {
+				idle.add(template.get().isIdle());
+				throw new UnsupportedOperationException();
+			}
+
+		};
+		template.set(new LockTemplate(new LockBackends(this.backend, this.backend), LongTtl.settings("app"),
+				List.of(observer), Runnable::run, (event) -> {
+				}));
+		assertThatExceptionOfType(UnsupportedOperationException.class)
+			.isThrownBy(() -> template.get().execute("k", (lease) -> null));
+		assertThat(idle).containsExactly(false);
+		assertThat(template.get().isIdle()).isTrue();
+		template.get().close();
+	}
+
 	@Test
 	void lockCountsAsHeldWhileItIsReleased() {
 		List<Boolean> idle = new CopyOnWriteArrayList<>();
