@@ -119,9 +119,11 @@ class SharedAndNamedLocksTests {
 		int migrations = 0;
 		for (; !ended.get(); migrations++) {
 			RedisServer next = cluster.nodes().get((cluster.nodes().indexOf(owner) + 1) % cluster.nodes().size());
+			long start = System.nanoTime();
 			cluster.migrate("key", owner, next);
 			owner = next;
-			LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+			// The pauses of a script double, so one of its attempts falls into this gap
+			LockSupport.parkNanos(Math.max(Duration.ofMillis(100).toNanos(), 2 * (System.nanoTime() - start)));
 		}
 		return migrations;
 	}

@@ -151,9 +151,12 @@ public final class RedisCluster implements AutoCloseable {
 		String target = String.valueOf(to.command("CLUSTER", "MYID"));
 		to.command("CLUSTER", "SETSLOT", slot, "IMPORTING", String.valueOf(from.command("CLUSTER", "MYID")));
 		from.command("CLUSTER", "SETSLOT", slot, "MIGRATING", target);
-		while (from.command("CLUSTER", "GETKEYSINSLOT", slot, "1") instanceof List<?> keys && !keys.isEmpty()) {
-			from.command("MIGRATE", to.host(), String.valueOf(to.port()), String.valueOf(keys.get(0)), "0", "60000");
-			LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+		try (RespConnection source = from.connect(Duration.ofMinutes(1))) {
+			while (source.command("CLUSTER", "GETKEYSINSLOT", slot, "1") instanceof List<?> keys && !keys.isEmpty()) {
+				source.command("MIGRATE", to.host(), String.valueOf(to.port()), String.valueOf(keys.get(0)), "0",
+						"60000");
+				LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+			}
 		}
 		Stream.concat(Stream.of(to, from), this.nodes.stream())
 			.distinct()
