@@ -178,11 +178,11 @@ class ArchitectureTests {
 	 * The methods that log an event: something that has happened to a call, a lease or a
 	 * server, and that no declaration could make right.
 	 */
-	private static final Set<String> EVENTS = Set.of("CacheRepair#apply", "Campaign#awaitDecision",
-			"FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon", "HeldLease#endKeeping",
-			"LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed", "LeaderElection#revoke",
-			"LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#committed", "ListenerGuard#pause",
-			"LockLines#reportMaxHold", "LockLines#reportWait",
+	private static final Set<String> EVENTS = Set.of("BlockedKeys#timedOut", "CacheRepair#apply",
+			"Campaign#awaitDecision", "FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon",
+			"HeldLease#endKeeping", "LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed",
+			"LeaderElection#revoke", "LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#committed",
+			"ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
 			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",

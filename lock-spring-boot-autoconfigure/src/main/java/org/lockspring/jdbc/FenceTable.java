@@ -1,5 +1,6 @@
 package org.lockspring.jdbc;
 
+import java.sql.Connection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,29 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 	/** Return whether the transaction sees a newer token, without locking its row. */
 	boolean hasNewer(FenceClaim claim) {
 		return !this.session.query("{fence_select} AND token > :token AND {may_scan}", row(claim)).isEmpty();
+	}
+
+	/**
+	 * Return whether a claim is known to wait for another transaction. Does not wait, and
+	 * needs auto-commit. Avoids errors where it can, because servers and drivers log
+	 * them.
+	 */
+	boolean isBlocked(FenceClaim claim) {
+		SqlDialect dialect = this.session.dialect();
+		Map<String, ?> row = row(claim);
+		if (dialect.text(SqlText.FENCE_TRY_LOCK).isEmpty() || !this.session.query("{fence_try_lock}", row).isEmpty()) {
+			return false;
+		}
+		if (dialect.text(SqlText.FENCE_TRY_INSERT).isEmpty()) {
+			return !this.session.queryAt(Connection.TRANSACTION_READ_UNCOMMITTED, "{fence_select}", row).isEmpty();
+		}
+		try {
+			return !this.session.query("{fence_select}", row).isEmpty()
+					|| this.session.update("{fence_try_insert}", row) == 0;
+		}
+		catch (RowBlockedException ex) {
+			return true;
+		}
 	}
 
 	void require() {

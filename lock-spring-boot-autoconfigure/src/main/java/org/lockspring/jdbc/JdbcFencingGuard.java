@@ -7,12 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
@@ -23,6 +22,7 @@ import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.CheckingGuard;
+import org.lockspring.internal.transaction.ClaimWait;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
@@ -36,7 +36,6 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.DataAccessException;
-import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -45,7 +44,6 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.function.SingletonSupplier;
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
@@ -75,14 +73,9 @@ public final class JdbcFencingGuard
 
 	private final String namespace;
 
-	private final Duration claimTimeout;
-
-	/** The table in the transactions of the application. */
-	private final SingletonSupplier<FenceTable> table;
+	private final JdbcClaims claims;
 
 	private final LockTables tables;
-
-	private final OwnerColumn owners;
 
 	private final OldRows oldRows;
 
@@ -150,28 +143,24 @@ public final class JdbcFencingGuard
 		this.dataSource = (dataSource instanceof TransactionAwareDataSourceProxy proxy)
 				? Objects.requireNonNull(proxy.getTargetDataSource()) : dataSource;
 		this.namespace = namespace;
-		this.claimTimeout = claimTimeout;
-		this.table = SingletonSupplier.of(() -> table(this.dataSource));
 		this.tables = tables;
 		this.oldRows = OldRows.ofFence();
 		this.autoCommit = new AutoCommitDataSource(this.dataSource, claimTimeout, tables);
 		this.housekeeping = new Housekeeping(
 				() -> this.autoCommit.deleteOld(this.oldRows, Map.of("seconds", retention.toSeconds())));
-		this.owners = new OwnerColumn("lock_fence");
 		this.reporter = new Reporter();
+		this.claims = new JdbcClaims(this.dataSource, tables, claimTimeout, this.autoCommit, this.reporter);
 		this.senders = new JdbcFencingGuard(this);
 	}
 
 	private JdbcFencingGuard(JdbcFencingGuard local) {
 		this.dataSource = local.dataSource;
 		this.namespace = local.namespace;
-		this.claimTimeout = local.claimTimeout;
-		this.table = SingletonSupplier.of(() -> table(local.dataSource));
+		this.claims = local.claims;
 		this.autoCommit = local.autoCommit;
 		this.housekeeping = local.housekeeping;
 		this.tables = local.tables;
 		this.oldRows = local.oldRows;
-		this.owners = local.owners;
 		this.reporter = local.reporter;
 		this.senders = this;
 	}
@@ -199,7 +188,7 @@ public final class JdbcFencingGuard
 	@Override
 	public void claim(String resource, FencingToken token) {
 		if (joinsCurrentTransaction()) {
-			claimInTransaction(this.dataSource, resource, token, false);
+			this.claims.claimInTransaction(begin(resource, token), false);
 			return;
 		}
 		boolean connected = TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
@@ -209,27 +198,7 @@ public final class JdbcFencingGuard
 		if (!connected && postpone(resource, token) && !Routing.hasRoute(this.dataSource)) {
 			return;
 		}
-		try {
-			// A second connection for each caller could exhaust the pool
-			if (connected && withConnection(Connection::getAutoCommit)) {
-				this.autoCommit.retry(() -> claimAndCommit(this.table.obtain(), resource, token));
-			}
-			else {
-				this.autoCommit.callRepeatable((session) -> {
-					// Only the connection of somebody else's transaction ignores
-					// auto-commit
-					if (!session.withConnection(Connection::getAutoCommit)) {
-						this.reporter.report(ForeignTransactions.surrounds(resource));
-					}
-					return claimAndCommit(table(session), resource, token);
-				});
-			}
-		}
-		catch (DataAccessException ex) {
-			throw LockFailure.isConcurrent(ex) ? timedOut(resource, ex) : new LockUnavailableException(
-					"The fencing guard cannot claim '%s' in its database: %s".formatted(resource, ex.getMessage()), ex,
-					true);
-		}
+		this.claims.claimAndCommit(begin(resource, token), connected);
 	}
 
 	/** Claim again after advice that may choose another database. */
@@ -257,34 +226,37 @@ public final class JdbcFencingGuard
 
 	/** Describe a claim, and note that its row must be deleted one day. */
 	private FenceClaim begin(String resource, FencingToken token) {
-		FenceClaim claim = new FenceClaim(resource, token, this.namespace, equals(this.senders));
+		FenceClaim claim = describe(resource, token);
 		this.oldRows.use(claim.key());
 		this.housekeeping.begin();
 		return claim;
+	}
+
+	private FenceClaim describe(String resource, FencingToken token) {
+		return new FenceClaim(resource, token, this.namespace, equals(this.senders));
 	}
 
 	Housekeeping housekeeping() {
 		return this.housekeeping;
 	}
 
-	private boolean claimAndCommit(FenceTable table, String resource, FencingToken token) {
-		use(table, () -> table.claim(begin(resource, token), true));
-		return true;
-	}
-
 	@Override
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
-		claimInTransaction(this.dataSource, resource, token, hasRead);
+		this.claims.claimInTransaction(begin(resource, token), hasRead);
 		return openClaim(resource, token);
 	}
 
 	/** For the library only. */
 	@Override
 	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
-		FenceTable found = this.table.obtain();
-		AtomicBoolean claimed = new AtomicBoolean();
-		useInTransaction(found, resource, () -> claimed.set(found.claimAndCheck(begin(resource, token))));
-		return claimed.get() ? openClaim(resource, token) : null;
+		return this.claims.claimAndCheck(begin(resource, token)) ? openClaim(resource, token) : null;
+	}
+
+	/** For the library only. */
+	@Override
+	public ClaimWait waitBeforeBegin() {
+		Duration timeout = this.claims.timeoutInTransaction();
+		return (resource, token) -> this.claims.awaitBeforeBegin(describe(resource, token), timeout);
 	}
 
 	private OpenClaim openClaim(String resource, FencingToken token) {
@@ -293,7 +265,8 @@ public final class JdbcFencingGuard
 
 			@Override
 			public void run() {
-				claimInTransaction(new SingleConnectionDataSource(unwrap(connection), true), resource, token, false);
+				JdbcFencingGuard.this.claims.claimOn(new SingleConnectionDataSource(unwrap(connection), true),
+						begin(resource, token));
 			}
 
 			@Override
@@ -320,8 +293,8 @@ public final class JdbcFencingGuard
 		withConnection((connection) -> {
 			try {
 				// The data source would apply the timeout of the completed transaction
-				claimInTransaction(new SingleConnectionDataSource(OpenTransaction.connection(this.dataSource), true),
-						resource, token, false);
+				this.claims.claimOn(new SingleConnectionDataSource(OpenTransaction.connection(this.dataSource), true),
+						begin(resource, token));
 				connection.commit();
 				return true;
 			}
@@ -334,13 +307,13 @@ public final class JdbcFencingGuard
 	@Override
 	public void recordCommit(String resource, FencingToken token) {
 		// The main row has checked the origin of the token
-		this.senders.claimInTransaction(this.dataSource, InnerCommits.of(resource), token, false);
+		this.claims.claimOn(this.dataSource, this.senders.begin(InnerCommits.of(resource), token));
 	}
 
 	@Override
 	public void checkCommits(String resource, FencingToken token) {
-		FenceTable found = this.table.obtain();
-		use(found, () -> {
+		FenceTable found = this.claims.table();
+		this.claims.use(found, () -> {
 			if (found.hasNewer(new FenceClaim(InnerCommits.of(resource), token, this.namespace, true))) {
 				recordCommit(resource, token); // explains the refusal
 			}
@@ -350,7 +323,7 @@ public final class JdbcFencingGuard
 	@Override
 	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
 		return TrailingWrites.commit(this.dataSource, this.tables, tokens.isEmpty() ? null : (transaction) -> tokens
-			.forEach((resource, token) -> claimInTransaction(transaction, resource, token, false)));
+			.forEach((resource, token) -> this.claims.claimOn(transaction, begin(resource, token))));
 	}
 
 	/**
@@ -380,7 +353,7 @@ public final class JdbcFencingGuard
 	 */
 	@Override
 	public boolean readsAfterClaim() {
-		JdbcSession session = this.table.obtain().session();
+		JdbcSession session = this.claims.table().session();
 		return session.dialect().has(SqlTrait.SNAPSHOT_AT_FIRST_READ)
 				? !(joinsCurrentTransaction() && session.dialect().mayHaveStaleSnapshot(session))
 				: !session.keepsSnapshot();
@@ -394,7 +367,7 @@ public final class JdbcFencingGuard
 	 */
 	@Override
 	public boolean keepsFirstClaim() {
-		return this.table.obtain().session().dialect().has(SqlTrait.ABORTS_ON_ERROR);
+		return this.claims.table().session().dialect().has(SqlTrait.ABORTS_ON_ERROR);
 	}
 
 	@Override
@@ -448,7 +421,7 @@ public final class JdbcFencingGuard
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public boolean hasTable() {
-		return inspect((connection) -> table(new SingleConnectionDataSource(connection, true)).exists());
+		return inspect((connection) -> this.claims.table(new SingleConnectionDataSource(connection, true)).exists());
 	}
 
 	/**
@@ -470,8 +443,8 @@ public final class JdbcFencingGuard
 	 * @throws DataAccessException if the database does not answer
 	 */
 	public void requireTable() {
-		FenceTable found = this.table.obtain();
-		use(found, found::require);
+		FenceTable found = this.claims.table();
+		this.claims.use(found, found::require);
 	}
 
 	/**
@@ -490,7 +463,7 @@ public final class JdbcFencingGuard
 			table = table.withEvidence(missing ? Boolean.FALSE : null, String.valueOf(ex.getMessage()));
 			if (ex.getCause() instanceof UnusableTableException unusable) {
 				table = table.withRisk(table.risk(),
-						unusable.remedy(TableKind.FENCE, this.table.obtain().session().database()));
+						unusable.remedy(TableKind.FENCE, this.claims.table().session().database()));
 			}
 		}
 		Assumption durability = DatabaseAssumptions.durability(() -> this.autoCommit);
@@ -501,52 +474,6 @@ public final class JdbcFencingGuard
 						DatabaseAssumptions.idleTimeout(this.autoCommit)),
 				DatabaseAssumptions.untested(() -> this.autoCommit))
 			.toList();
-	}
-
-	private void claimInTransaction(DataSource transaction, String resource, FencingToken token, boolean hasRead) {
-		FenceTable table = transaction.equals(this.dataSource) ? this.table.obtain() : table(transaction);
-		useInTransaction(table, resource, () -> table.claimInTransaction(begin(resource, token), hasRead));
-	}
-
-	private void useInTransaction(FenceTable table, String resource, Runnable statements) {
-		try {
-			use(table, statements);
-		}
-		catch (QueryTimeoutException | RowBlockedException ex) {
-			throw timedOut(resource, ex);
-		}
-	}
-
-	private FenceTable table(DataSource connections) {
-		return table(new JdbcSession(connections, JdbcSession.database(connections, this.tables), this.claimTimeout));
-	}
-
-	private FenceTable table(JdbcSession session) {
-		return new FenceTable(session, this.owners);
-	}
-
-	private void use(FenceTable table, Runnable statements) {
-		try {
-			statements.run();
-		}
-		catch (UnusableTableException ex) {
-			throw new LockUnavailableException(
-					"The table %s, which stores fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
-							ex.problem(), ex.remedy(TableKind.FENCE, table.session().database())),
-					ex, false);
-		}
-	}
-
-	private LockUnavailableException timedOut(String resource, DataAccessException cause) {
-		return new LockUnavailableException(
-				("'%s' could not be claimed within %d ms: another transaction that has claimed it is still open. If it "
-						+ "sends an HTTP request and waits for this response, send the request outside of the "
-						+ "transaction. If its process has disappeared, it ends when the database notices. Limit "
-						+ "that time by the database's timeout for idle transactions (PostgreSQL: "
-						+ "idle_in_transaction_session_timeout). On MySQL and MariaDB, the open transaction can "
-						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
-					.formatted(resource, this.claimTimeout.toMillis()),
-				cause, true);
 	}
 
 	/**

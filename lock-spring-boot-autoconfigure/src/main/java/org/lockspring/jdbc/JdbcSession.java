@@ -96,7 +96,7 @@ final class JdbcSession implements TransactionSession {
 		return session;
 	}
 
-	private static int seconds(Duration timeout) {
+	static int seconds(Duration timeout) {
 		return Math.max(1, (int) Math.ceil(timeout.toNanos() / 1e9));
 	}
 
@@ -166,6 +166,26 @@ final class JdbcSession implements TransactionSession {
 	@Override
 	public List<SqlRow> query(String sql, Map<String, ?> parameters) {
 		return execute(sql, parameters, (statement) -> statement.execute() ? rows(statement) : List.of());
+	}
+
+	/**
+	 * Run a query in a transaction of its own, which a proxy does not send to a replica.
+	 * The session must have one connection, in auto-commit mode.
+	 * @param isolation a constant of {@link Connection}
+	 */
+	List<SqlRow> queryAt(int isolation, String sql, Map<String, ?> parameters) {
+		return withConnection((connection) -> {
+			int before = connection.getTransactionIsolation();
+			connection.setTransactionIsolation(isolation);
+			try {
+				connection.setAutoCommit(false);
+				return query(sql, parameters);
+			}
+			finally {
+				connection.setAutoCommit(true);
+				connection.setTransactionIsolation(before);
+			}
+		});
 	}
 
 	private static List<SqlRow> rows(Statement statement) throws SQLException {

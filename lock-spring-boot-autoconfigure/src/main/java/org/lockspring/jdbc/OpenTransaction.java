@@ -2,13 +2,14 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
 import javax.sql.DataSource;
-import org.lockspring.internal.PrivateMember;
 
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -97,6 +98,13 @@ final class OpenTransaction {
 		catch (SQLException ex) {
 			return false; // PostgreSQL answers nothing after an error
 		}
+	}
+
+	/** Return the time until the transaction's timeout, in whole seconds. */
+	static Optional<Duration> timeLeft(DataSource dataSource) {
+		return (TransactionSynchronizationManager.getResource(dataSource) instanceof ConnectionHolder bound
+				&& bound.hasTimeout()) ? Optional.of(Duration.ofSeconds(bound.getTimeToLiveInSeconds()))
+						: Optional.empty();
 	}
 
 	static boolean isRollbackOnly(DataSource dataSource) {

@@ -80,6 +80,7 @@ final class H2Dialect extends SqlDialect {
 				"SELECT 1 FROM INFORMATION_SCHEMA.SESSIONS WHERE SESSION_ID = SESSION_ID() AND NOT CONTAINS_UNCOMMITTED";
 			case ENTRY_ACQUIRE -> ACQUIRE;
 			case ROW_LOCK -> LOCK;
+			case FENCE_TRY_LOCK -> this.limitsWait ? "{fence_select_newest} SKIP LOCKED" : "";
 			case FENCE_CLAIM -> CLAIM;
 			default -> super.text(text);
 		};

@@ -40,6 +40,7 @@ abstract class InnoDbDialect extends SqlDialect {
 			case RUN_SELECT_NEWEST -> "SELECT name, period, period_end, outcome, instance, started_at, millis "
 					+ "FROM lock_run FORCE INDEX (PRIMARY) WHERE name = :name AND period > :first AND period < :before "
 					+ "AND outcome <> :empty ORDER BY period DESC {limit} LOCK IN SHARE MODE";
+			case FENCE_TRY_LOCK -> "{fence_select_newest} SKIP LOCKED";
 			case FENCE_CLAIM -> "{fence_update}";
 			case FALLS_BACK_TO_AUTO_COMMIT -> "SELECT 1 FROM DUAL WHERE @@autocommit";
 			default -> super.text(text);

@@ -69,6 +69,11 @@ final class PostgreSqlDialect extends SqlDialect {
 			{fence_insert} ON CONFLICT (resource) DO UPDATE SET token = lock_fence.token
 			RETURNING token, owner, namespace, updated_at""";
 
+	private static final String TRY_INSERT_FENCE = """
+			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
+			SELECT :resource, :token, :owner, :namespace, {time}
+			WHERE set_config('lock_timeout', '1ms', TRUE) IS NOT NULL ON CONFLICT (resource) DO NOTHING""";
+
 	@Override
 	public boolean supports(String product) {
 		return product.toLowerCase(Locale.ROOT).contains("postgresql");
@@ -103,6 +108,8 @@ final class PostgreSqlDialect extends SqlDialect {
 			case RUN_INSERT -> super.text(text) + " ON CONFLICT (name, period) DO NOTHING";
 			case FENCE_CLAIM -> CLAIM;
 			case FENCE_LOCK -> LOCK_FENCE;
+			case FENCE_TRY_LOCK -> "{fence_select_newest} SKIP LOCKED";
+			case FENCE_TRY_INSERT -> TRY_INSERT_FENCE;
 			case HAS_SNAPSHOT ->
 				"SELECT 1 WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable')";
 			case WAIT_LIMIT -> "SELECT 0, NULL, set_config('lock_timeout', '{millis}', TRUE) "

@@ -196,7 +196,21 @@ public enum SqlText {
 	 * without waiting, and all are unexpired and fulfill the condition
 	 * <code>{own}</code>. <code>{names}</code> is the list of their names. Optional.
 	 */
-	ENTRY_RELEASE_ALL("");
+	ENTRY_RELEASE_ALL(""),
+
+	/**
+	 * {@link #FENCE_SELECT_NEWEST} without a wait: returns no row if another transaction
+	 * has locked it. Optional: without it, each caller of a blocked key keeps a
+	 * connection while it waits.
+	 */
+	FENCE_TRY_LOCK(""),
+
+	/**
+	 * Inserts the row of a resource unless it exists, and fails as
+	 * {@link SqlError#BLOCKED} instead of waiting for another insert. Necessary with
+	 * {@link #FENCE_TRY_LOCK} if {@code READ UNCOMMITTED} hides uncommitted rows.
+	 */
+	FENCE_TRY_INSERT("");
 
 	private final String standard;
 

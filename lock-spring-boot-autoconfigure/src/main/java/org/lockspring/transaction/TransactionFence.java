@@ -3,6 +3,7 @@ package org.lockspring.transaction;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,10 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.SoleTransaction;
 import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.CheckingGuard;
+import org.lockspring.internal.transaction.ClaimWait;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.internal.transaction.WriteProbe;
 
@@ -89,6 +93,9 @@ public final class TransactionFence
 	 * {@link LockRequest#transaction}.
 	 */
 	private final Map<String, List<FencingGuard>> sufficient = new ConcurrentHashMap<>();
+
+	/** How those transactions wait for a blocked key, at each guard that they use. */
+	private final Map<String, Map<FencingGuard, ClaimWait>> waits = new ConcurrentHashMap<>();
 
 	private final ConcurrentMap<Claim.Key, Claim> openClaims = new ConcurrentHashMap<>();
 
@@ -338,6 +345,30 @@ public final class TransactionFence
 		entering(lease);
 	}
 
+	/** Wait for blocked keys while the transaction has no connection yet. */
+	@Override
+	public void beforeBegin(TransactionExecution transaction) {
+		if (transaction instanceof TransactionStatus && transaction.isNewTransaction() && !transaction.isReadOnly()) {
+			for (ManagedLease lease : toClaim()) {
+				if (SoleTransaction.declares(lease.request().transaction(), transaction.getTransactionName())
+						&& !awaitClaims(lease)) {
+					return;
+				}
+			}
+		}
+	}
+
+	private boolean awaitClaims(ManagedLease lease) {
+		for (Map.Entry<FencingGuard, ClaimWait> wait : this.waits.getOrDefault(lease.request().transaction(), Map.of())
+			.entrySet()) {
+			if (!this.openClaims.containsKey(key(wait.getKey(), lease))
+					&& !wait.getValue().await(lease.name(), token(lease))) {
+				return false;
+			}
+		}
+		return true;
+	}
+
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
 		if (beginFailure != null || !(transaction instanceof TransactionStatus status)
@@ -347,21 +378,36 @@ public final class TransactionFence
 		TransactionState.begun(status);
 		if (!transaction.isReadOnly()) {
 			this.unfenced.checkSeparate();
-			// Locks of different senders may have equal tokens
-			Set<Map.Entry<String, FencingToken>> claimed = new HashSet<>();
-			// All transactions claim in the same order, which prevents deadlocks
-			withTokens(CurrentLock.leases().stream()).sorted(Comparator.comparing(LockLease::name))
-				.filter((lease) -> claimed.add(Map.entry(lease.name(), token(lease))))
-				.forEach((lease) -> fence(lease, transaction));
+			for (ManagedLease lease : toClaim()) {
+				if (!fence(lease, transaction)) {
+					return;
+				}
+			}
 		}
+	}
+
+	/** Return the thread's leases whose tokens a new transaction claims. */
+	private static List<ManagedLease> toClaim() {
+		List<LockLease> leases = CurrentLock.leases();
+		if (leases.isEmpty()) {
+			return List.of();
+		}
+		// Locks of different senders may have equal tokens
+		Set<Map.Entry<String, FencingToken>> claimed = new HashSet<>();
+		// All transactions claim in the same order, which prevents deadlocks
+		return withTokens(leases.stream()).sorted(Comparator.comparing(LockLease::name))
+			.filter((lease) -> claimed.add(Map.entry(lease.name(), token(lease))))
+			.toList();
 	}
 
 	/**
 	 * Claim in the current transaction.
 	 * @param transaction the transaction if it has just begun; {@code null} if the lock
 	 * was acquired inside of it
+	 * @return {@code false} if the key is blocked, so that further claims would only keep
+	 * the connection of a transaction that cannot commit
 	 */
-	private void fence(ManagedLease lease, @Nullable TransactionExecution transaction) {
+	private boolean fence(ManagedLease lease, @Nullable TransactionExecution transaction) {
 		String name = String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
 		String expected = lease.request().transaction();
 		// The method may begin another transaction than its own, or none
@@ -372,6 +418,7 @@ public final class TransactionFence
 			List<FencingGuard> joining = synchronizes
 					? guards(lease).filter(FencingGuard::joinsCurrentTransaction).toList() : List.of();
 			if (whole && !this.sufficient.containsKey(expected)) {
+				this.waits.put(expected, waitsAt(joining));
 				this.sufficient.put(expected, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
 			}
 			for (FencingGuard guard : joining) {
@@ -400,6 +447,9 @@ public final class TransactionFence
 			if (ex instanceof StaleFencingTokenException stale) {
 				fenced.refuse(explain(lease, stale));
 			}
+			else if (AlreadyLogged.marks(ex)) {
+				fenced.refuse(ex);
+			}
 			else {
 				logger.warn("Transaction '%s' could not be fenced by lock %s and will not commit".formatted(name,
 						LockRequest.describe(lease.key())), ex);
@@ -408,6 +458,17 @@ public final class TransactionFence
 		}
 		FencedLeases.register(fenced, lease, transaction);
 		TransactionState.writesUnder(lease, whole && fenced.hasClaims());
+		return fenced.refusal().noneMatch(AlreadyLogged::marks);
+	}
+
+	private static Map<FencingGuard, ClaimWait> waitsAt(List<FencingGuard> guards) {
+		Map<FencingGuard, ClaimWait> waits = new LinkedHashMap<>();
+		for (FencingGuard guard : guards) {
+			if (guard instanceof CheckingGuard checking) {
+				waits.put(guard, checking.waitBeforeBegin());
+			}
+		}
+		return waits;
 	}
 
 	/**

@@ -7,11 +7,12 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockNotAcquiredException;
-import org.lockspring.RetryableLockFailures;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.http.BusyProblem;
+import org.lockspring.internal.report.AlreadyLogged;
 
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
@@ -70,7 +71,7 @@ final class LockProblems {
 	/** Log a failure, which the server no longer sees once it is answered. */
 	static void log(String method, String path, ProblemDetail problem, Throwable failure) {
 		String message = "%s %s gets status %d: %s".formatted(method, path, problem.getStatus(), problem.getTitle());
-		if (HttpStatus.valueOf(problem.getStatus()).is5xxServerError()) {
+		if (HttpStatus.valueOf(problem.getStatus()).is5xxServerError() && !AlreadyLogged.marks(failure)) {
 			logger.error(message, failure);
 		}
 		else {

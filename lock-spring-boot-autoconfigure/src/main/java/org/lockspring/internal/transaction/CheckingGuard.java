@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 
-/** A fencing guard that can save a request before the commit. */
+/** A fencing guard that offers the transaction fence more than the public interface. */
 public interface CheckingGuard {
 
 	/**
@@ -15,5 +15,8 @@ public interface CheckingGuard {
 	 * also explains a refusal
 	 */
 	@Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token);
+
+	/** Return the wait for later transactions with the timeout of the current one. */
+	ClaimWait waitBeforeBegin();
 
 }
