@@ -188,8 +188,8 @@ class ArchitectureTests {
 			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",
 			"NamedReleases#release", "OversizedHeader#warn", "ReactiveKeptLeases#release", "RedlockNodes#answered",
 			"RedlockNodes#refusal", "RedlockNodes#report", "RefusedRecords#accept", "RunOutcomes#writeNow",
-			"Sections#reportUnlocked", "TransactionClaims#notRestored", "TransactionFence#acquired",
-			"TransactionFence#fence");
+			"Sections#reportUnlocked", "Succession#terminate", "TransactionClaims#notRestored",
+			"TransactionFence#acquired", "TransactionFence#fence");
 
 	@ArchTest
 	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();

@@ -21,9 +21,11 @@ import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
 import org.lockspring.internal.jdbc.JdbcWriteProbe;
 import org.lockspring.internal.jdbc.ReplicaReads;
+import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.runtime.CallbackFailures;
 import org.lockspring.internal.runtime.FencingGuards;
+import org.lockspring.internal.runtime.LockPools;
 import org.lockspring.internal.runtime.NamedReleases;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jpa.DetachedEntityCheck;
@@ -285,6 +287,21 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		JdbcWriteProbe distributedLockWriteProbe(ObjectProvider<LockTables> tables) {
 			return new JdbcWriteProbe(tables::getObject);
+		}
+
+	}
+
+	/** Also applies to the guards that the application declares. */
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(JdbcTemplate.class)
+	static class Termination implements AopInfrastructureBean {
+
+		@Bean
+		TerminationSettings distributedLockTerminationSettings(LockProperties properties, Environment environment) {
+			// No condition, which a native image would fix at build time
+			return new TerminationSettings(
+					Binder.get(environment).bind(TerminationSettings.PROPERTY, Boolean.class).orElseGet(() -> false),
+					(pool) -> LockPools.derive(pool, properties.jdbc().timeout()));
 		}
 
 	}

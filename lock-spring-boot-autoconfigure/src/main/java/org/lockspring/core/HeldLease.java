@@ -23,13 +23,15 @@ import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.PendingChecks;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.report.TerminationObserver;
 
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; {@link LeaseLoss} tells the application. Calls that enter the lock again
  * share the lease, and the last one to leave starts its {@link LeaseRelease}.
  */
-final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, UsedLease, LockLines.Holding {
+final class HeldLease
+		implements ManagedLease, WatchedLease, OccupiedLease, UsedLease, TerminationObserver, LockLines.Holding {
 
 	private static final Log logger = LogFactory.getLog(HeldLease.class);
 
@@ -111,6 +113,13 @@ final class HeldLease implements ManagedLease, WatchedLease, OccupiedLease, Used
 		Consumer<LeaseEvent> current = this.observer;
 		if (current != null) {
 			current.accept(event);
+		}
+	}
+
+	@Override
+	public void endedStaleTransaction() {
+		if (this.observer instanceof TerminationObserver current) {
+			current.endedStaleTransaction();
 		}
 	}
 

@@ -1,5 +1,6 @@
 package org.lockspring.core;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -9,16 +10,19 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.report.TerminationObserver;
 
 /**
  * Finds the participants that observe a lease. An observer that fails does not affect the
  * lock.
  */
-final class LeaseObservers {
+final class LeaseObservers implements Consumer<LeaseEvent>, TerminationObserver {
 
 	private static final Log logger = LogFactory.getLog(LeaseObservers.class);
 
 	private static final AtomicBoolean reported = new AtomicBoolean();
+
+	private final List<Consumer<LeaseEvent>> observers = new ArrayList<>(0);
 
 	private LeaseObservers() {
 	}
@@ -30,18 +34,37 @@ final class LeaseObservers {
 	 */
 	static Consumer<LeaseEvent> observe(List<? extends LeaseParticipant> participants, LockRequest request,
 			String backend) {
-		Consumer<LeaseEvent> all = (event) -> {
-		};
+		LeaseObservers all = new LeaseObservers();
 		for (LeaseParticipant participant : participants) {
 			Consumer<LeaseEvent> observer = call(() -> participant.observe(request, backend));
 			if (observer != null) {
-				all = all.andThen((event) -> call(() -> {
-					observer.accept(event);
-					return null;
-				}));
+				all.observers.add(observer);
 			}
 		}
 		return all;
+	}
+
+	@Override
+	public void accept(LeaseEvent event) {
+		for (Consumer<LeaseEvent> observer : this.observers) {
+			run(() -> observer.accept(event));
+		}
+	}
+
+	@Override
+	public void endedStaleTransaction() {
+		for (Consumer<LeaseEvent> observer : this.observers) {
+			if (observer instanceof TerminationObserver interested) {
+				run(interested::endedStaleTransaction);
+			}
+		}
+	}
+
+	private static void run(Runnable observer) {
+		call(() -> {
+			observer.run();
+			return null;
+		});
 	}
 
 	private static <T> @Nullable T call(Supplier<@Nullable T> observer) {

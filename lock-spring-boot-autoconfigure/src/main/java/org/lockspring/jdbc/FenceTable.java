@@ -1,6 +1,7 @@
 package org.lockspring.jdbc;
 
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +18,29 @@ import org.lockspring.sql.SqlTrait;
 
 import org.springframework.dao.CannotAcquireLockException;
 
-/** Makes {@linkplain FenceClaim claims} on the connections of one session. */
-record FenceTable(JdbcSession session, OwnerColumn owners) {
+/**
+ * Makes {@linkplain FenceClaim claims} on the connections of one session.
+ *
+ * @param insert has the effect of {@link SqlText#FENCE_INSERT}
+ * @param added further parameters of the statements
+ */
+record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<String, ?> added) {
+
+	FenceTable(JdbcSession session, OwnerColumn owners) {
+		this(session, owners, "{fence_insert}", Map.of());
+	}
+
+	FenceTable withTimeout(Duration timeout) {
+		return new FenceTable(this.session.withTimeout(timeout), this.owners, this.insert, this.added);
+	}
+
+	FenceTable withInsert(String statement) {
+		return new FenceTable(this.session, this.owners, statement, this.added);
+	}
+
+	FenceTable with(Map<String, ?> parameters) {
+		return new FenceTable(this.session, this.owners, this.insert, parameters);
+	}
 
 	/** Return whether the table exists, without an effect on an open transaction. */
 	boolean exists() {
@@ -82,15 +104,24 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 	 */
 	boolean claimAndCheck(FenceClaim claim) {
 		SqlDialect dialect = this.session.dialect();
-		if (!dialect.has(SqlTrait.ABORTS_ON_ERROR) || dialect.text(SqlText.FENCE_CLAIM).isEmpty()) {
-			return false;
-		}
+		return dialect.has(SqlTrait.ABORTS_ON_ERROR) && !dialect.text(SqlText.FENCE_CLAIM).isEmpty()
+				&& claimAndCheck("{fence_claim}", claim);
+	}
+
+	/** The same with another statement than {@link SqlText#FENCE_CLAIM}. */
+	boolean claimAndCheck(String statement, FenceClaim claim) {
 		this.session.verifyServer();
 		FenceClaim inner = new FenceClaim(InnerCommits.of(claim.resource()), claim.token(), claim.namespace(), true);
 		Map<String, Object> row = new HashMap<>(row(claim));
 		row.put("inner", new SqlKey(inner.key()));
 		// The first statement cannot see what was committed while it waited for the row
-		return this.session.updateTwice("{fence_claim}", row) > 0;
+		return this.session.updateTwice(statement, row) > 0;
+	}
+
+	/** Claim with one statement, and return whether it has changed the row. */
+	boolean upsert(String statement, FenceClaim claim) {
+		this.session.verifyServer();
+		return this.session.update(statement, row(claim)) > 0;
 	}
 
 	/**
@@ -98,7 +129,7 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 	 */
 	private void requireNewSnapshot(FenceClaim claim) {
 		Map<String, ?> row = row(claim);
-		this.session.insertUnlessPresent("{fence_insert}", row);
+		this.session.insertUnlessPresent(this.insert, row);
 		List<SqlRow> newest = this.session.query("{fence_select_newest}", row);
 		// After the wait: this query takes the snapshot if there is none yet
 		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
@@ -129,12 +160,17 @@ record FenceTable(JdbcSession session, OwnerColumn owners) {
 				&& this.session.update("{fence_update}", row) > 0) {
 			return true;
 		}
-		this.session.insertUnlessPresent("{fence_insert}", row);
+		this.session.insertUnlessPresent(this.insert, row);
 		return this.session.update("{fence_update}", row) > 0;
 	}
 
 	private Map<String, ?> row(FenceClaim claim) {
-		return claim.parameters(this.owners.width(this.session));
+		Map<String, Object> row = claim.parameters(this.owners.width(this.session));
+		if (!this.added.isEmpty()) {
+			row = new HashMap<>(row);
+			row.putAll(this.added);
+		}
+		return row;
 	}
 
 }

@@ -2,15 +2,19 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.ClaimWait;
+import org.lockspring.internal.transaction.Claimant;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.LockTables;
 
@@ -18,10 +22,17 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Sends the claims of one guard, and explains their failures. */
+/**
+ * Sends the claims of one guard, and explains their failures. A claim without a
+ * {@link Claimant} neither ends a stale transaction, nor marks its own.
+ */
 final class JdbcClaims {
 
-	private static final String REMEDY = "If its process has stalled, let the database end idle transactions";
+	private static final String REMEDY = "On PostgreSQL, MySQL and MariaDB, set " + TerminationSettings.PROPERTY
+			+ "=true to end the transactions of stalled holders. Otherwise, end it in the database";
+
+	/** A driver's timer may fire slightly early. */
+	private static final Duration TIMER_PRECISION = Duration.ofMillis(100);
 
 	private final DataSource dataSource;
 
@@ -39,6 +50,8 @@ final class JdbcClaims {
 
 	private final BlockedKeys blocked;
 
+	private volatile @Nullable StaleTransactions stale;
+
 	JdbcClaims(DataSource dataSource, LockTables tables, Duration claimTimeout, AutoCommitDataSource autoCommit,
 			Reporter reporter) {
 		this.dataSource = dataSource;
@@ -50,23 +63,32 @@ final class JdbcClaims {
 		this.blocked = new BlockedKeys(dataSource);
 	}
 
+	/** Begin to end stale transactions. */
+	void terminate(TerminationSettings settings) {
+		this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings.pools());
+	}
+
+	Optional<StaleTransactions> stale() {
+		return Optional.ofNullable(this.stale);
+	}
+
 	/**
 	 * Claim outside of the thread's transaction.
 	 * @param connected whether the thread has a connection
 	 */
-	void claimAndCommit(FenceClaim claim, boolean connected) {
+	void claimAndCommit(FenceClaim claim, boolean connected, @Nullable Claimant claimant) {
 		try {
 			// A second connection for each caller could exhaust the pool
 			if (connected && table().session().withConnection(Connection::getAutoCommit)) {
-				this.autoCommit.retry(() -> claimAndCommit(table(), claim));
+				this.autoCommit.retry(() -> claimAndCommit(table(), claim, claimant));
 			}
 			else {
-				this.blocked.await(claim, timeout(), () -> isBlocked(claim));
+				this.blocked.await(claim, timeout(), isBlocked(claim, claimant));
 				this.autoCommit.callRepeatable((session) -> {
 					if (isForeign(session)) {
 						this.reporter.report(ForeignTransactions.surrounds(claim.resource()));
 					}
-					return claimAndCommit(table(session), claim);
+					return claimAndCommit(table(session), claim, claimant);
 				});
 			}
 			this.blocked.claimed(claim);
@@ -78,8 +100,9 @@ final class JdbcClaims {
 		}
 	}
 
-	private boolean claimAndCommit(FenceTable table, FenceClaim claim) {
-		use(table, () -> table.claim(claim, true));
+	private boolean claimAndCommit(FenceTable table, FenceClaim claim, @Nullable Claimant claimant) {
+		use(table, (claimant == null) ? () -> table.claim(claim, true)
+				: () -> stale().orElseThrow().claimAndCommit(table, claim, claimant, timeout()));
 		return true;
 	}
 
@@ -89,15 +112,17 @@ final class JdbcClaims {
 	}
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimInTransaction}. */
-	void claimInTransaction(FenceClaim claim, boolean hasRead) {
-		watch(claim, () -> table().claimInTransaction(claim, hasRead));
+	void claimInTransaction(FenceClaim claim, boolean hasRead, @Nullable Claimant claimant) {
+		watch(claim, (claimant == null) ? () -> table().claimInTransaction(claim, hasRead) : () -> stale().orElseThrow()
+			.claimInTransaction(table(), claim, hasRead, claimant, timeoutInTransaction()));
 		this.blocked.claimed(claim);
 	}
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimAndCheck}. */
-	boolean claimAndCheck(FenceClaim claim) {
+	boolean claimAndCheck(FenceClaim claim, @Nullable Claimant claimant) {
 		AtomicBoolean claimed = new AtomicBoolean();
-		watch(claim, () -> claimed.set(table().claimAndCheck(claim)));
+		watch(claim, () -> claimed.set((claimant == null) ? table().claimAndCheck(claim)
+				: stale().orElseThrow().claimAndCheck(table(), claim, claimant)));
 		return claimed.get();
 	}
 
@@ -109,7 +134,8 @@ final class JdbcClaims {
 			use(table(), statements);
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
-			throw blocked(claim, ex, deadline.hasPassed() ? null : timeout.minus(deadline.left()));
+			Duration left = deadline.left();
+			throw blocked(claim, ex, (left.compareTo(TIMER_PRECISION) > 0) ? timeout.minus(left) : null);
 		}
 	}
 
@@ -125,12 +151,27 @@ final class JdbcClaims {
 	}
 
 	/** Wait as {@link ClaimWait#await}. */
-	boolean awaitBeforeBegin(FenceClaim claim, Duration timeout) {
-		return this.blocked.awaitBeforeBegin(claim, timeout, () -> isBlocked(claim));
+	boolean awaitBeforeBegin(FenceClaim claim, Duration timeout, Claimant claimant) {
+		return this.blocked.awaitBeforeBegin(claim, timeout, isBlocked(claim, claimant));
 	}
 
-	private boolean isBlocked(FenceClaim claim) {
-		return this.autoCommit.call((session) -> !isForeign(session) && table(session).isBlocked(claim));
+	/**
+	 * Return the poll of one caller, whose first round also tries to end the blockage.
+	 */
+	private BooleanSupplier isBlocked(FenceClaim claim, @Nullable Claimant claimant) {
+		AtomicBoolean polled = new AtomicBoolean();
+		return () -> this.autoCommit.call((session) -> {
+			FenceTable found = table(session);
+			if (isForeign(session) || !found.isBlocked(claim)) {
+				return false;
+			}
+			StaleTransactions ending = this.stale;
+			if (ending == null || claimant == null || polled.getAndSet(true)) {
+				return true;
+			}
+			ending.endBlockage(found, claim, claimant);
+			return found.isBlocked(claim);
+		});
 	}
 
 	/** Return how long a claim waits in the thread's transaction. */
@@ -172,7 +213,8 @@ final class JdbcClaims {
 				("'%s' could not be claimed within %d ms: another transaction that has claimed it is still open. If it "
 						+ "sends an HTTP request and waits for this response, send the request outside of the "
 						+ "transaction. If its process has disappeared, it ends when the database notices. Limit "
-						+ "that time by the database's timeout for idle transactions (PostgreSQL: "
+						+ "that time by " + TerminationSettings.PROPERTY
+						+ ", or the database's timeout for idle transactions (PostgreSQL: "
 						+ "idle_in_transaction_session_timeout). On MySQL and MariaDB, the open transaction can "
 						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
 					.formatted(resource, this.claimTimeout.toMillis()),
@@ -181,7 +223,7 @@ final class JdbcClaims {
 
 	private LockUnavailableException blocked(FenceClaim claim, DataAccessException cause,
 			@Nullable Duration serverLimit) {
-		this.blocked.timedOut(claim, cause, serverLimit, REMEDY);
+		this.blocked.timedOut(claim, cause, serverLimit, stale().map(StaleTransactions::remedy).orElse(REMEDY));
 		LockUnavailableException failure = timedOut(claim.resource(), cause);
 		failure.addSuppressed(new AlreadyLogged());
 		return failure;

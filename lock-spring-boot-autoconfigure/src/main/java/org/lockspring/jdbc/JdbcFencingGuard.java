@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 
@@ -20,9 +21,11 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.ClaimWait;
+import org.lockspring.internal.transaction.Claimant;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
@@ -40,11 +43,9 @@ import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Guards a database. The table {@code lock_fence} contains the newest token of every
@@ -55,6 +56,10 @@ import org.springframework.util.function.ThrowingSupplier;
  * commits at once: it waits for the open transactions of older holders, and remembers the
  * token. A read-only transaction cannot claim, and a second connection beside it could
  * exhaust the pool. A claim inside a read-only transaction is therefore refused.
+ * <p>
+ * If the guard is a bean, and {@code lock.fencing.jdbc.terminate-stale-transactions} is
+ * set, a lease ends the transactions of older holders that block it. Direct calls of
+ * {@link #claim} never do.
  * <p>
  * Supports the databases that have a {@link org.lockspring.sql.SqlDialect}. A claim does
  * not join a JTA transaction.
@@ -85,6 +90,11 @@ public final class JdbcFencingGuard
 
 	/** The guard for the tokens of senders, which may be this one. */
 	private final JdbcFencingGuard senders;
+
+	private final boolean sent;
+
+	/** {@code null} unless this object is {@link #terminatingFor} one lease. */
+	private final @Nullable Claimant claimant;
 
 	private final Reporter reporter;
 
@@ -150,10 +160,12 @@ public final class JdbcFencingGuard
 				() -> this.autoCommit.deleteOld(this.oldRows, Map.of("seconds", retention.toSeconds())));
 		this.reporter = new Reporter();
 		this.claims = new JdbcClaims(this.dataSource, tables, claimTimeout, this.autoCommit, this.reporter);
-		this.senders = new JdbcFencingGuard(this);
+		this.sent = false;
+		this.claimant = null;
+		this.senders = new JdbcFencingGuard(this, true, null);
 	}
 
-	private JdbcFencingGuard(JdbcFencingGuard local) {
+	private JdbcFencingGuard(JdbcFencingGuard local, boolean sent, @Nullable Claimant claimant) {
 		this.dataSource = local.dataSource;
 		this.namespace = local.namespace;
 		this.claims = local.claims;
@@ -162,13 +174,26 @@ public final class JdbcFencingGuard
 		this.tables = local.tables;
 		this.oldRows = local.oldRows;
 		this.reporter = local.reporter;
-		this.senders = this;
+		this.sent = sent;
+		this.claimant = claimant;
+		this.senders = sent ? this : local.senders;
 	}
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.reporter.join(beanFactory);
+		beanFactory.getBeanProvider(TerminationSettings.class).ifAvailable((settings) -> {
+			if (settings.enabled()) {
+				this.claims.terminate(settings);
+				this.oldRows.use(InnoDbMarks.PREFIX);
+			}
+		});
+	}
 
+	/** For the library only. */
+	@Override
+	public Optional<FencingGuard> terminatingFor(Claimant claimant) {
+		return this.claims.stale().map((stale) -> new JdbcFencingGuard(this, this.sent, claimant));
 	}
 
 	@Override
@@ -188,7 +213,7 @@ public final class JdbcFencingGuard
 	@Override
 	public void claim(String resource, FencingToken token) {
 		if (joinsCurrentTransaction()) {
-			this.claims.claimInTransaction(begin(resource, token), false);
+			this.claims.claimInTransaction(begin(resource, token), false, this.claimant);
 			return;
 		}
 		boolean connected = TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
@@ -198,13 +223,13 @@ public final class JdbcFencingGuard
 		if (!connected && postpone(resource, token) && !Routing.hasRoute(this.dataSource)) {
 			return;
 		}
-		this.claims.claimAndCommit(begin(resource, token), connected);
+		this.claims.claimAndCommit(begin(resource, token), connected, this.claimant);
 	}
 
 	/** Claim again after advice that may choose another database. */
 	private boolean postpone(String resource, FencingToken token) {
 		return PendingAdvice.isPresent() && Routing.isPossible(this.dataSource)
-				&& PendingAdvice.postpone(List.of(this, resource), () -> {
+				&& PendingAdvice.postpone(List.of(this.claims, this.sent, resource), () -> {
 					// A transaction of the advice has claimed when it began, or cannot
 					// write
 					if (!TransactionSynchronizationManager.hasResource(this.dataSource)) {
@@ -233,7 +258,7 @@ public final class JdbcFencingGuard
 	}
 
 	private FenceClaim describe(String resource, FencingToken token) {
-		return new FenceClaim(resource, token, this.namespace, equals(this.senders));
+		return new FenceClaim(resource, token, this.namespace, this.sent);
 	}
 
 	Housekeeping housekeeping() {
@@ -242,30 +267,31 @@ public final class JdbcFencingGuard
 
 	@Override
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
-		this.claims.claimInTransaction(begin(resource, token), hasRead);
+		this.claims.claimInTransaction(begin(resource, token), hasRead, this.claimant);
 		return openClaim(resource, token);
 	}
 
 	/** For the library only. */
 	@Override
 	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
-		return this.claims.claimAndCheck(begin(resource, token)) ? openClaim(resource, token) : null;
+		return this.claims.claimAndCheck(begin(resource, token), this.claimant) ? openClaim(resource, token) : null;
 	}
 
 	/** For the library only. */
 	@Override
 	public ClaimWait waitBeforeBegin() {
 		Duration timeout = this.claims.timeoutInTransaction();
-		return (resource, token) -> this.claims.awaitBeforeBegin(describe(resource, token), timeout);
+		return (resource, token, lease) -> this.claims.awaitBeforeBegin(describe(resource, token), timeout, lease);
 	}
 
 	private OpenClaim openClaim(String resource, FencingToken token) {
 		Connection connection = OpenTransaction.connection(this.dataSource);
-		return new OpenClaim() {
+		OpenClaim open = new OpenClaim() {
 
 			@Override
 			public void run() {
-				JdbcFencingGuard.this.claims.claimOn(new SingleConnectionDataSource(unwrap(connection), true),
+				JdbcFencingGuard.this.claims.claimOn(
+						new SingleConnectionDataSource(OpenTransaction.unwrap(connection), true),
 						begin(resource, token));
 			}
 
@@ -275,6 +301,9 @@ public final class JdbcFencingGuard
 			}
 
 		};
+		return this.claims.stale()
+			.map((stale) -> stale.terminable(open, describe(resource, token), this.claims.table().session()))
+			.orElse(open);
 	}
 
 	@Override
@@ -324,15 +353,6 @@ public final class JdbcFencingGuard
 	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
 		return TrailingWrites.commit(this.dataSource, this.tables, tokens.isEmpty() ? null : (transaction) -> tokens
 			.forEach((resource, token) -> this.claims.claimOn(transaction, begin(resource, token))));
-	}
-
-	/**
-	 * Return the driver's connection, which two threads can use, unlike the pool's
-	 * wrapper.
-	 */
-	private static Connection unwrap(Connection connection) {
-		return ThrowingSupplier.of(() -> DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class))
-			.get();
 	}
 
 	/**
@@ -472,7 +492,8 @@ public final class JdbcFencingGuard
 						durability.withRisk("the guard forgets a token, and accepts an older holder",
 								durability.remedy()),
 						DatabaseAssumptions.idleTimeout(this.autoCommit)),
-				DatabaseAssumptions.untested(() -> this.autoCommit))
+				Stream.concat(this.claims.stale().map(StaleTransactions::assumption).stream(),
+						DatabaseAssumptions.untested(() -> this.autoCommit)))
 			.toList();
 	}
 
@@ -482,6 +503,7 @@ public final class JdbcFencingGuard
 	@Override
 	public void close() {
 		this.housekeeping.close();
+		this.claims.stale().ifPresent(StaleTransactions::close);
 	}
 
 }

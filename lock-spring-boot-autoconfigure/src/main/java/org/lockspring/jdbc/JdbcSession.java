@@ -26,7 +26,6 @@ import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlRow;
-import org.lockspring.sql.SqlSession;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.TransactionSession;
 
@@ -208,13 +207,14 @@ final class JdbcSession implements TransactionSession {
 		return execute(sql, parameters, PreparedStatement::executeUpdate);
 	}
 
-	/** Send a statement twice in one batch, and return the second update count. */
+	/** Send a statement twice in one batch, and return the smaller update count. */
 	int updateTwice(String sql, Map<String, ?> parameters) {
 		return execute(sql, parameters, (statement) -> {
 			statement.addBatch();
 			bind(statement, this.database.bind(sql, parameters));
 			statement.addBatch();
-			return statement.executeBatch()[1];
+			int[] counts = statement.executeBatch();
+			return Math.min(counts[0], counts[1]);
 		});
 	}
 
@@ -261,7 +261,7 @@ final class JdbcSession implements TransactionSession {
 	}
 
 	@Override
-	public SqlSession withTimeout(Duration timeout) {
+	public JdbcSession withTimeout(Duration timeout) {
 		return new JdbcSession(this.dataSource, this.database, seconds(timeout), true);
 	}
 

@@ -21,6 +21,7 @@ import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * The connection of the thread's transaction on one data source. {@link TransactionState}
@@ -72,6 +73,11 @@ final class OpenTransaction {
 
 	private static Optional<JdbcTransactionObjectSupport> completed(DataSource dataSource) {
 		return among(TransactionState.completed(), dataSource);
+	}
+
+	/** Return whether a transaction owns the data source's bound connection. */
+	static boolean owns(TransactionStatus transaction, DataSource dataSource) {
+		return among(List.of(transaction), dataSource).isPresent();
 	}
 
 	/** Find the transaction that owns the data source's bound connection. */
@@ -129,6 +135,15 @@ final class OpenTransaction {
 			}
 
 		});
+	}
+
+	/**
+	 * Return the driver's connection, which two threads can use, unlike the pool's
+	 * wrapper.
+	 */
+	static Connection unwrap(Connection connection) {
+		return ThrowingSupplier.of(() -> DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class))
+			.get();
 	}
 
 	/** Return the connection of the open transaction, which must not be closed. */

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
+import org.lockspring.internal.report.TerminationObserver;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -24,6 +26,8 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 	private static final Observation.Event HAND_OVER = Observation.Event.of("handover");
 
 	private static final Observation.Event UNUSED_TOKEN = Observation.Event.of("unused.token");
+
+	private static final Observation.Event TERMINATION = Observation.Event.of("termination");
 
 	private final ObservationRegistry registry;
 
@@ -46,7 +50,7 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 	}
 
 	/** One caller and its lease. Several threads may report events at once. */
-	private final class ObservedLease implements Consumer<LeaseEvent> {
+	private final class ObservedLease implements Consumer<LeaseEvent>, TerminationObserver {
 
 		private final LockRequest request;
 
@@ -94,6 +98,13 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 					endRenewal(event);
 					stop(observed, event);
 				}
+			}
+		}
+
+		@Override
+		public synchronized void endedStaleTransaction() {
+			if (this.current != null) {
+				this.current.event(TERMINATION);
 			}
 		}
 

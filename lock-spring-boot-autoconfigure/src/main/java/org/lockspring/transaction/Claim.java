@@ -14,11 +14,14 @@ import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.OpenClaim;
+import org.lockspring.internal.transaction.TerminableClaim;
+
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
@@ -62,8 +65,13 @@ final class Claim {
 
 	private final Basis basis;
 
-	/** Asks the store whether the lease still holds the lock. */
-	private final BooleanSupplier confirmed;
+	private final LeaseClaimant claimant;
+
+	/** The guard of the key, or the one that it has for this claimant. */
+	private final FencingGuard guard;
+
+	/** The claim that this transaction relies on by a mark that nothing can undo. */
+	private @Nullable Claim markedFor;
 
 	/** Whether transactions of several threads use one claim, and this is one of them. */
 	private volatile boolean shared;
@@ -102,10 +110,11 @@ final class Claim {
 	/** The claim of another thread under which this transaction commits. */
 	private @Nullable Claim reliedOn;
 
-	Claim(Key key, ConcurrentMap<Key, Claim> openClaims, Basis basis, BooleanSupplier confirmed) {
+	Claim(Key key, ConcurrentMap<Key, Claim> openClaims, Basis basis, LeaseClaimant claimant) {
 		this.transaction = key.guard().currentTransaction();
 		this.basis = basis;
-		this.confirmed = confirmed;
+		this.claimant = claimant;
+		this.guard = claimant.at(key.guard());
 		this.key = key;
 		this.openClaims = openClaims;
 	}
@@ -121,10 +130,16 @@ final class Claim {
 		if (other == null) {
 			this.first = first;
 			claim(hasRead);
+			return;
 		}
-		else if (!other.isOfThisThread()) {
+		if (!other.isOfThisThread()) {
 			this.shared = true;
 			other.shared = true;
+		}
+		// Not only before the commit: a successor would wait for this transaction's rows
+		if (other.repetition instanceof TerminableClaim terminable && !other.transaction.equals(this.transaction)
+				&& terminable.markReliance(this.claimant) && first && this.guard.keepsFirstClaim()) {
+			this.markedFor = other;
 		}
 	}
 
@@ -156,11 +171,11 @@ final class Claim {
 		this.made = true;
 		try {
 			Runnable checking = (this.first && this.basis == Basis.CLAIMED
-					&& this.key.guard() instanceof CheckingGuard guard)
-							? guard.claimAndCheckCommits(this.key.resource(), this.key.token()) : null;
+					&& this.guard instanceof CheckingGuard checker)
+							? checker.claimAndCheckCommits(this.key.resource(), this.key.token()) : null;
 			this.checked = checking != null;
 			this.repetition = (checking != null) ? checking
-					: this.key.guard().claimInTransaction(this.key.resource(), this.key.token(), hasRead);
+					: this.guard.claimInTransaction(this.key.resource(), this.key.token(), hasRead);
 		}
 		catch (StaleFencingTokenException ex) {
 			this.refusal = ex;
@@ -198,10 +213,10 @@ final class Claim {
 
 	/** Ensure right before the commit that the claim is in force until {@link #end}. */
 	void repeat() {
-		Claim other = this.made ? null : findOther(Claim::beginCommit);
+		Claim other = this.made ? null : findOther(this::commitsUnder);
 		if (this.made) {
 			if (!this.first || !this.key.guard().keepsFirstClaim()) {
-				this.key.guard().claim(this.key.resource(), this.key.token());
+				this.guard.claim(this.key.resource(), this.key.token());
 			}
 		}
 		else if (other == null) {
@@ -223,21 +238,62 @@ final class Claim {
 		complete();
 	}
 
+	private boolean commitsUnder(Claim other) {
+		if (!other.isOpen()) {
+			return false;
+		}
+		ManagedLease lease = other.claimant.lease();
+		if (!(other.repetition instanceof TerminableClaim terminable) || other.transaction.equals(this.transaction)) {
+			return other.beginCommit(other.repetition, lease::isConfirmed);
+		}
+		boolean marked = (other.equals(this.markedFor) || terminable.markReliance(this.claimant))
+				&& terminable.isMarkInTime();
+		return other.beginCommit(() -> terminable.repeat(marked),
+				() -> marked && lease.isConfirmed() && terminable.hasNoSuccessor());
+	}
+
+	/**
+	 * Return whether this claim protects writes that belong to no transaction, and
+	 * therefore have no mark. From then on, no successor ends its transaction.
+	 */
+	boolean protectsUnmarkedWrites() {
+		if (this.guard.equals(this.key.guard())) {
+			return true;
+		}
+		try {
+			if (!isOpen()) {
+				return false;
+			}
+			if (this.repetition instanceof TerminableClaim terminable) {
+				if (!beginCommit(() -> terminable.repeat(false), () -> false)) {
+					return false;
+				}
+				this.commits.release(isOfThisThread() ? 0 : 1);
+			}
+			return true;
+		}
+		catch (StaleFencingTokenException | LockUnavailableException ex) {
+			return false; // the writes need their own claim, whose failure rolls them
+							// back
+		}
+	}
+
 	/**
 	 * Begin to commit another transaction under this claim. If that transaction is in
 	 * another thread, the transaction of this claim waits for its end.
+	 * @param check fails unless the claim is in force
+	 * @param confirmed asks the store instead, if the connection is busy
 	 * @return whether the claim is in force
 	 * @throws LockUnavailableException if the thread of this claim keeps its connection
 	 * busy for too long: it may be waiting for the transaction that wants to commit
 	 */
-	private boolean beginCommit() {
+	private boolean beginCommit(Runnable check, BooleanSupplier confirmed) {
 		boolean inner = isOfThisThread();
 		if (!isOpen() || !(inner || this.commits.tryAcquire())) {
 			return false;
 		}
-		CompletableFuture<Void> repeated = CompletableFuture.runAsync(this.repetition,
-				inner ? Runnable::run : OTHER_THREADS);
-		if (isBusy(repeated) && this.confirmed.getAsBoolean()) {
+		CompletableFuture<Void> repeated = CompletableFuture.runAsync(check, inner ? Runnable::run : OTHER_THREADS);
+		if (isBusy(repeated) && confirmed.getAsBoolean()) {
 			// The connection may be waiting for a row of the committing transaction. The
 			// store confirms this holder, and the claim keeps later ones out
 			this.repetitions.add(repeated);

@@ -223,6 +223,8 @@ final class FencedLease implements TransactionSynchronization {
 		}
 		this.completed = true;
 		if (status != STATUS_COMMITTED) {
+			// The termination may be the reason why the claim has failed
+			TransactionState.termination().filter((lost) -> this.refusal != null).ifPresent(this::refuse);
 			restoreClaims();
 		}
 	}

@@ -1,6 +1,12 @@
 package org.lockspring.transaction;
 
+import java.util.Optional;
+import java.util.function.Function;
+
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLostException;
+import org.lockspring.LockOutcomeUnknownException;
+
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -9,8 +15,16 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 /**
  * Rolls back a transaction whose claim has failed, so that its code does not run. Without
  * this listener, the transaction fails only when it commits.
+ * <p>
+ * As the last listener, it also replaces the connection error of a transaction that a
+ * successor has ended. An earlier one would hide that end from the others.
+ *
+ * @param terminations returns the exception for such a transaction, once
  */
-record RefusedTransactions(PlatformTransactionManager manager) implements TransactionExecutionListener {
+record RefusedTransactions(PlatformTransactionManager manager,
+		Function<TransactionExecution, @Nullable RuntimeException> terminations)
+		implements
+			TransactionExecutionListener {
 
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
@@ -20,11 +34,30 @@ record RefusedTransactions(PlatformTransactionManager manager) implements Transa
 				try {
 					this.manager.rollback(status);
 				}
+				catch (LockLostException | LockOutcomeUnknownException ex) {
+					throw ex;
+				}
 				catch (RuntimeException ex) {
 					refusal.addSuppressed(ex);
 				}
 				throw refusal;
 			});
+		}
+	}
+
+	@Override
+	public void afterCommit(TransactionExecution transaction, @Nullable Throwable commitFailure) {
+		if (commitFailure != null) {
+			afterRollback(transaction, commitFailure);
+		}
+	}
+
+	@Override
+	public void afterRollback(TransactionExecution transaction, @Nullable Throwable rollbackFailure) {
+		RuntimeException lost = this.terminations.apply(transaction);
+		if (lost != null) {
+			Optional.ofNullable(rollbackFailure).ifPresent(lost::addSuppressed);
+			throw lost;
 		}
 	}
 

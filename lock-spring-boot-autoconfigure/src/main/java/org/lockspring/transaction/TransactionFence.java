@@ -102,6 +102,12 @@ public final class TransactionFence
 	/** The time by which all guards had committed the claim of an acquisition. */
 	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
+	/**
+	 * The exceptions of transactions that a successor has ended, until they are thrown.
+	 */
+	private final Map<TransactionExecution, RuntimeException> terminations = Collections
+		.synchronizedMap(new WeakHashMap<>());
+
 	private final Reporter reporter = new Reporter();
 
 	private UnfencedTransactions unfenced = new UnfencedTransactions(this.reporter, Optional::empty);
@@ -153,7 +159,7 @@ public final class TransactionFence
 		Set<TransactionExecutionListener> listeners = new LinkedHashSet<>(manager.getTransactionExecutionListeners());
 		listeners.removeIf(RefusedTransactions.class::isInstance);
 		listeners.add(this);
-		listeners.add(new RefusedTransactions((PlatformTransactionManager) manager));
+		listeners.add(new RefusedTransactions((PlatformTransactionManager) manager, this.terminations::remove));
 		manager.setTransactionExecutionListeners(listeners);
 	}
 
@@ -254,7 +260,9 @@ public final class TransactionFence
 			SortedMap<String, FencingToken> tokens = new TreeMap<>();
 			// An open claim protects the commit, and another one would wait for it
 			leases.stream()
-				.filter((writer) -> !this.openClaims.containsKey(key(guard, writer)))
+				.filter((writer) -> Optional.ofNullable(this.openClaims.get(key(guard, writer)))
+					.filter(Claim::protectsUnmarkedWrites)
+					.isEmpty())
 				.forEach((writer) -> tokens.put(writer.name(), token(writer)));
 			if (guard.commitTrailingWrites(tokens)) {
 				// A section that was one transaction stays one
@@ -327,7 +335,7 @@ public final class TransactionFence
 		// A guard of the application may take an ending transaction for an open one
 		boolean open = TransactionState.isOpen();
 		guards(lease).filter((guard) -> !later.contains(guard) && !(open && guard.joinsCurrentTransaction()))
-			.forEach((guard) -> guard.claim(lease.name(), token(lease)));
+			.forEach((guard) -> new LeaseClaimant(lease).at(guard).claim(lease.name(), token(lease)));
 		if (!active && later.isEmpty()) {
 			this.claimedAt.put(lease.acquisition(), System.nanoTime());
 		}
@@ -362,7 +370,7 @@ public final class TransactionFence
 		for (Map.Entry<FencingGuard, ClaimWait> wait : this.waits.getOrDefault(lease.request().transaction(), Map.of())
 			.entrySet()) {
 			if (!this.openClaims.containsKey(key(wait.getKey(), lease))
-					&& !wait.getValue().await(lease.name(), token(lease))) {
+					&& !wait.getValue().await(lease.name(), token(lease), new LeaseClaimant(lease))) {
 				return false;
 			}
 		}
@@ -378,8 +386,11 @@ public final class TransactionFence
 		TransactionState.begun(status);
 		if (!transaction.isReadOnly()) {
 			this.unfenced.checkSeparate();
-			for (ManagedLease lease : toClaim()) {
+			List<ManagedLease> leases = toClaim();
+			for (ManagedLease lease : leases) {
 				if (!fence(lease, transaction)) {
+					// It is no mistake of the application that the others are not claimed
+					leases.forEach(TransactionFence::use);
 					return;
 				}
 			}
@@ -428,7 +439,7 @@ public final class TransactionFence
 				boolean hasRead = (transaction == null) ? mayPredate(lease) : !this.claimOnAcquire
 						&& !(whole && this.sufficient.getOrDefault(expected, List.of()).contains(guard));
 				fenced.claim(new Claim(key(guard, lease), this.openClaims, basis(whole, transaction == null),
-						lease::isConfirmed), hasRead);
+						new LeaseClaimant(lease)), hasRead);
 			}
 			if (joining.isEmpty()) {
 				this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
@@ -529,9 +540,9 @@ public final class TransactionFence
 	 * End the claims here, because the transactions of two managers can share one list of
 	 * synchronizations, which are called only when the outer transaction ends.
 	 */
-	private static void end(TransactionExecution transaction, int status) {
+	private void end(TransactionExecution transaction, int status) {
 		FencedLeases.in(transaction).forEach((fenced) -> fenced.afterCompletion(status));
-		TransactionState.ended(transaction, status);
+		TransactionState.ended(transaction, status).ifPresent((lost) -> this.terminations.put(transaction, lost));
 	}
 
 }

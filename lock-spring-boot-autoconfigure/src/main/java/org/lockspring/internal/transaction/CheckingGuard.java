@@ -1,5 +1,7 @@
 package org.lockspring.internal.transaction;
 
+import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
@@ -18,5 +20,12 @@ public interface CheckingGuard {
 
 	/** Return the wait for later transactions with the timeout of the current one. */
 	ClaimWait waitBeforeBegin();
+
+	/**
+	 * Return this guard for the claims of one lease, which end the transactions of older
+	 * holders, and are {@linkplain TerminableClaim terminable} themselves.
+	 * @return empty if this guard ends no transactions
+	 */
+	Optional<FencingGuard> terminatingFor(Claimant claimant);
 
 }

@@ -11,6 +11,6 @@ public interface ClaimWait {
 	 * would.
 	 * @return {@code false} if the time has elapsed, so that this claim will fail at once
 	 */
-	boolean await(String resource, FencingToken token);
+	boolean await(String resource, FencingToken token, Claimant claimant);
 
 }

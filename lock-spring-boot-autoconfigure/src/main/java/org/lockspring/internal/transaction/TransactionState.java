@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockOutcomeUnknownException;
@@ -55,6 +56,11 @@ public final class TransactionState implements TransactionSynchronization, Prior
 	/** The latest failure of a lock in an after-commit callback. */
 	private @Nullable RuntimeException callbackFailure;
 
+	private @Nullable TerminableTransaction terminable;
+
+	/** The exception for the caller if a successor has ended the transaction. */
+	private @Nullable RuntimeException termination;
+
 	private TransactionState(@Nullable TransactionStatus status) {
 		this.status = status;
 		this.callbacks = TransactionSynchronizationManager.isSynchronizationActive() ? TransactionCallbacks.search()
@@ -82,12 +88,17 @@ public final class TransactionState implements TransactionSynchronization, Prior
 	/**
 	 * Note that a transaction and its callbacks have ended.
 	 * @param outcome a status of {@link TransactionSynchronization}
+	 * @return its {@link #termination()}
 	 */
-	public static void ended(TransactionExecution transaction, int outcome) {
-		of(transaction).ifPresent((state) -> {
+	public static Optional<RuntimeException> ended(TransactionExecution transaction, int outcome) {
+		return of(transaction).map((state) -> {
 			// Two managers can share one list of callbacks, which ends with the outer one
 			state.afterCompletion(outcome);
 			innermost.set(state.outer);
+			if (state.terminable != null) {
+				state.terminable.beforeConnectionReturns();
+			}
+			return state.termination;
 		});
 	}
 
@@ -197,6 +208,50 @@ public final class TransactionState implements TransactionSynchronization, Prior
 		return current().filter((state) -> state.begin - time > 0).isPresent();
 	}
 
+	// Termination
+
+	/**
+	 * Let successors end one of the thread's transactions.
+	 * @param which selects the transaction
+	 * @param factory is called once for each transaction
+	 * @return empty if the library would not learn of the transaction's end
+	 */
+	public static Optional<TerminableTransaction> terminable(Predicate<TransactionStatus> which,
+			Supplier<TerminableTransaction> factory) {
+		for (TransactionState state = innermost(); state != null; state = state.outer) {
+			if (state.status != null && state.phase == Phase.OPEN && which.test(state.status)) {
+				if (state.terminable == null) {
+					state.terminable = factory.get();
+				}
+				return Optional.of(state.terminable);
+			}
+		}
+		return Optional.empty();
+	}
+
+	/**
+	 * Return the exception for the caller of the transaction that has just completed, if
+	 * it has lost both its connection and a lock.
+	 */
+	public static Optional<RuntimeException> termination() {
+		return Optional.ofNullable(innermost()).map((state) -> state.termination);
+	}
+
+	/**
+	 * Correct Spring's outcome for a transaction that a successor has ended. Spring takes
+	 * a failed rollback for unknown, and with JPA a failed commit for a rollback.
+	 */
+	private int actualOutcome(int reported) {
+		if (this.terminable == null || this.phase == Phase.COMPLETED || reported == STATUS_COMMITTED) {
+			return reported;
+		}
+		boolean committing = this.phase == Phase.COMMITTING;
+		this.termination = this.terminable.findLoss(reported == STATUS_UNKNOWN)
+			.map((lost) -> lost.disconnected(committing))
+			.orElse(null);
+		return (this.termination == null) ? reported : committing ? STATUS_UNKNOWN : STATUS_ROLLED_BACK;
+	}
+
 	// Locks
 
 	/**
@@ -256,7 +311,8 @@ public final class TransactionState implements TransactionSynchronization, Prior
 	}
 
 	@Override
-	public void afterCompletion(int outcome) {
+	public void afterCompletion(int reported) {
+		int outcome = actualOutcome(reported);
 		this.phase = Phase.COMPLETED;
 		if (outcome != STATUS_ROLLED_BACK) {
 			this.writers.forEach((writer) -> writer.lease().committed(outcome == STATUS_COMMITTED && writer.whole()));

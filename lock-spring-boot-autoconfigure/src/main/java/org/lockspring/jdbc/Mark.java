@@ -1,0 +1,33 @@
+package org.lockspring.jdbc;
+
+import org.lockspring.fencing.StoredOwner;
+import org.lockspring.sql.FenceClaim;
+
+/**
+ * What an open transaction shows to other sessions about one of its locks.
+ *
+ * @param claim names the key, and the token to show
+ * @param shown whether to show them, which allows newer holders to end the transaction
+ * @param transaction the transaction's random id
+ * @param reliedOn the id of the transaction whose claim it relies on, or {@link #NONE}
+ * @param slot tells the marks of one transaction apart
+ */
+record Mark(FenceClaim claim, boolean shown, int transaction, int reliedOn, int slot) {
+
+	/** The id of no transaction. */
+	static final int NONE = 0;
+
+	/** Return the mark of a claim outside of transactions, which shows nothing. */
+	static Mark blank(FenceClaim claim) {
+		return new Mark(claim, false, NONE, NONE, 0);
+	}
+
+	/**
+	 * Return 32 hexadecimal digits for a key. They include the store, because the tokens
+	 * of two stores cannot be compared.
+	 */
+	static String digest(FenceClaim claim) {
+		return StoredOwner.digest(claim.namespace() + " " + claim.resource()).substring(0, 32);
+	}
+
+}

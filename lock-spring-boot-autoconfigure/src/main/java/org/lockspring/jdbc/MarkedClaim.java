@@ -1,0 +1,60 @@
+package org.lockspring.jdbc;
+
+import java.util.Optional;
+import java.util.function.Supplier;
+
+import org.lockspring.LockLostException;
+import org.lockspring.LockRequest;
+import org.lockspring.internal.transaction.Claimant;
+import org.lockspring.internal.transaction.OpenClaim;
+import org.lockspring.internal.transaction.TerminableClaim;
+import org.lockspring.sql.FenceClaim;
+
+/**
+ * An open claim of a {@link MarkedTransaction}.
+ *
+ * @param session runs statements in the transaction of the calling thread
+ * @param current returns that transaction
+ * @param routed whether that transaction may use another database, where a successor
+ * would not look for its mark
+ */
+record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transaction, JdbcSession session,
+		Supplier<Optional<MarkedTransaction>> current, boolean routed) implements TerminableClaim {
+
+	@Override
+	public void run() {
+		this.open.run();
+	}
+
+	@Override
+	public boolean keepsSnapshot() {
+		return this.open.keepsSnapshot();
+	}
+
+	@Override
+	public boolean markReliance(Claimant claimant) {
+		return this.current.get()
+			.map((relying) -> relying.relyOn(this.transaction, this.claim, claimant, this.session))
+			.orElse(false);
+	}
+
+	@Override
+	public boolean isMarkInTime() {
+		return this.transaction.passGate(this.session);
+	}
+
+	@Override
+	public void repeat(boolean marked) {
+		if ((!marked || this.routed) && !this.transaction.exempt(this.claim)) {
+			throw new LockLostException("A newer holder is ending the transaction that has claimed "
+					+ LockRequest.describe(this.claim.resource()));
+		}
+		run();
+	}
+
+	@Override
+	public boolean hasNoSuccessor() {
+		return this.transaction.hasNoSuccessor();
+	}
+
+}

@@ -1,0 +1,153 @@
+package org.lockspring.jdbc;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.internal.transaction.Claimant;
+import org.lockspring.internal.transaction.TerminableTransaction;
+import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.SqlDatabase;
+
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/**
+ * The {@linkplain Mark marks} of one open transaction. Only {@link #exempt} and
+ * {@link #hasNoSuccessor} may be called by other threads.
+ */
+final class MarkedTransaction implements TerminableTransaction {
+
+	private static final Log logger = LogFactory.getLog(MarkedTransaction.class);
+
+	/**
+	 * PostgreSQL plans for 64 locks in a transaction, and each key takes three. Thousands
+	 * of keys would use up the locks of all sessions.
+	 */
+	private static final int MAX_KEYS = 16;
+
+	private static final int MAX_ID = 999_999_999;
+
+	private static final int EXEMPTION_SLOT = 0;
+
+	private final int id = ThreadLocalRandom.current().nextInt(MAX_ID) + 1;
+
+	private final ClaimDeadline grace = ClaimDeadline.after(MarkStatements.GRACE);
+
+	private final MarkStatements statements;
+
+	private final SqlDatabase database;
+
+	private final Connection pooled;
+
+	/** The pool's wrapper is also closed if it has only been returned. */
+	private final Connection physical;
+
+	/** The leases whose successors may end the transaction. */
+	private final Map<FenceClaim, Claimant> shown = new ConcurrentHashMap<>(2);
+
+	private final List<Mark> marks = new ArrayList<>(2);
+
+	MarkedTransaction(MarkStatements statements, SqlDatabase database, Connection pooled) {
+		this.statements = statements;
+		this.database = database;
+		this.pooled = pooled;
+		this.physical = OpenTransaction.unwrap(pooled);
+	}
+
+	/** Return the mark for a claim of this transaction; empty if it shows none. */
+	Optional<Mark> mark(FenceClaim claim, Claimant claimant) {
+		return shows(claim, claimant) ? Optional.of(slot(claim, true, Mark.NONE)) : Optional.empty();
+	}
+
+	/** Mark this transaction as relying on the claim of another one, if possible. */
+	boolean relyOn(MarkedTransaction other, FenceClaim claim, Claimant claimant, JdbcSession session) {
+		return this.statements.rely(session, slot(claim, shows(claim, claimant), other.id));
+	}
+
+	/** Return whether a transaction is this one, or one that it relies on. */
+	boolean needs(int transaction) {
+		return transaction == this.id || this.marks.stream().anyMatch((mark) -> mark.reliedOn() == transaction);
+	}
+
+	/** Nobody can tell whether a sender still holds its lock. */
+	private boolean shows(FenceClaim claim, Claimant claimant) {
+		if (!claim.sent() && this.shown.size() < MAX_KEYS) {
+			this.shown.putIfAbsent(claim, claimant);
+		}
+		return this.shown.containsKey(claim);
+	}
+
+	private Mark slot(FenceClaim claim, boolean shows, int reliedOn) {
+		for (Mark mark : this.marks) {
+			if (mark.reliedOn() == reliedOn && mark.shown() == shows && (!shows || mark.claim().equals(claim))) {
+				return mark;
+			}
+		}
+		Mark mark = new Mark(claim, shows, this.id, reliedOn, EXEMPTION_SLOT + 1 + this.marks.size());
+		this.marks.add(mark);
+		return mark;
+	}
+
+	/** Let any session pass this transaction's gate. */
+	boolean passGate(JdbcSession session) {
+		return this.statements.passGate(session, this.id);
+	}
+
+	/**
+	 * Let the transaction rely on itself, so that no successor ends it.
+	 * @return {@code false} if it is too late for that
+	 */
+	boolean exempt(FenceClaim claim) {
+		JdbcSession session = session(this.physical);
+		return this.statements.rely(session, new Mark(claim, false, this.id, this.id, EXEMPTION_SLOT))
+				&& passGate(session);
+	}
+
+	boolean hasNoSuccessor() {
+		return this.shown.values().stream().allMatch(Claimant::isConfirmed);
+	}
+
+	@Override
+	public Optional<Claimant> findLoss(boolean failed) {
+		return isConnected(failed) ? Optional.empty()
+				: this.shown.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst();
+	}
+
+	private boolean isConnected(boolean ask) {
+		try {
+			return ask ? this.physical.isValid((int) MarkStatements.GRACE.toSeconds()) : !this.physical.isClosed();
+		}
+		catch (SQLException ex) {
+			return false;
+		}
+	}
+
+	@Override
+	public void beforeConnectionReturns() {
+		try {
+			if (this.grace.hasPassed() && !this.shown.isEmpty() && !this.pooled.isClosed()
+					&& !passGate(session(this.pooled))) {
+				// A successor has stalled between its check and the termination
+				this.physical.close();
+				// Sends nothing, but shows the pool the broken connection
+				this.pooled.createStatement().close();
+			}
+		}
+		catch (SQLException | DataAccessException ex) {
+			logger.debug("The connection of a stale transaction has ended", ex);
+		}
+	}
+
+	private JdbcSession session(Connection connection) {
+		return new JdbcSession(new SingleConnectionDataSource(connection, true), this.database);
+	}
+
+}

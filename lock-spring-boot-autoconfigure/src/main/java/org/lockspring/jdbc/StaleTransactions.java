@@ -1,0 +1,142 @@
+package org.lockspring.jdbc;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.backend.Assumption;
+import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.jdbc.TerminationSettings;
+import org.lockspring.internal.transaction.Claimant;
+import org.lockspring.internal.transaction.OpenClaim;
+import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlTrait;
+
+/**
+ * Ends the transactions of older holders that block a valid one.
+ * <p>
+ * A transaction is ended only if its own {@link Mark} shows an older token of the key,
+ * and no open transaction relies on it. Who waits for whom would not be enough: that
+ * tells neither a holder from a migration, nor whether an inner transaction is about to
+ * commit.
+ */
+final class StaleTransactions {
+
+	private static final MarkStatements POSTGRESQL = new PostgreSqlMarks();
+
+	private static final MarkStatements INNODB = new InnoDbMarks();
+
+	private final DataSource dataSource;
+
+	private final AutoCommitDataSource autoCommit;
+
+	private final SecondConnections second;
+
+	private final TerminationRights rights = new TerminationRights();
+
+	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, UnaryOperator<DataSource> pools) {
+		this.dataSource = dataSource;
+		this.autoCommit = autoCommit;
+		this.second = new SecondConnections(dataSource, autoCommit, pools);
+	}
+
+	private static Optional<MarkStatements> statements(JdbcSession session) {
+		SqlDialect dialect = session.dialect();
+		if (dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
+			return Optional.of(POSTGRESQL);
+		}
+		return (dialect.has(SqlTrait.LOCKS_GAPS) && (dialect.supports("MySQL") || dialect.supports("MariaDB")))
+				? Optional.of(INNODB) : Optional.empty();
+	}
+
+	/** Return the thread's transaction, unless it cannot be marked. */
+	private Optional<MarkedTransaction> current(JdbcSession session) {
+		return statements(session)
+			.flatMap(
+					(statements) -> TransactionState
+						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
+								() -> new MarkedTransaction(statements, session.database(),
+										OpenTransaction.connection(this.dataSource))))
+			.map(MarkedTransaction.class::cast);
+	}
+
+	/** Let other transactions rely on a claim of the thread's transaction. */
+	OpenClaim terminable(OpenClaim open, FenceClaim claim, JdbcSession session) {
+		return current(session)
+			.<OpenClaim>map((transaction) -> new MarkedClaim(open, claim, transaction, session, () -> current(session),
+					Routing.isPossible(this.dataSource)))
+			.orElse(open);
+	}
+
+	/** As {@link FenceTable#claimAndCheck}, which also fails for a marked blocker. */
+	boolean claimAndCheck(FenceTable table, FenceClaim claim, Claimant claimant) {
+		return current(table.session()).flatMap((transaction) -> transaction.mark(claim, claimant))
+			.map((mark) -> statements(table.session()).orElseThrow().claimAndCheck(table, mark))
+			.orElseGet(() -> table.claimAndCheck(claim));
+	}
+
+	/** Claim in the thread's transaction, and mark that. */
+	void claimInTransaction(FenceTable table, FenceClaim claim, boolean hasRead, Claimant claimant, Duration timeout) {
+		Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead);
+		Optional<MarkedTransaction> own = current(table.session());
+		own.flatMap((transaction) -> transaction.mark(claim, claimant))
+			.ifPresentOrElse((mark) -> succession(table, mark, claimant, own.orElseThrow()).claim(ordinary, timeout),
+					() -> ordinary.accept(table));
+	}
+
+	/** Claim in auto-commit mode. */
+	void claimAndCommit(FenceTable table, FenceClaim claim, Claimant claimant, Duration timeout) {
+		Consumer<FenceTable> ordinary = (used) -> used.claim(claim, true);
+		outsideOfTransaction(table, claim, claimant)
+			.ifPresentOrElse((succession) -> succession.claim(ordinary, timeout), () -> ordinary.accept(table));
+	}
+
+	/** End what blocks a key whose earlier claim has timed out. Needs auto-commit. */
+	void endBlockage(FenceTable table, FenceClaim claim, Claimant claimant) {
+		outsideOfTransaction(table, claim, claimant).ifPresent(Succession::endOlder);
+	}
+
+	/** A sender's token proves no lease, so any client could end a valid holder. */
+	private Optional<Succession> outsideOfTransaction(FenceTable table, FenceClaim claim, Claimant claimant) {
+		return statements(table.session())
+			.filter((statements) -> !claim.sent() && table.session().withConnection(Connection::getAutoCommit))
+			.map((statements) -> succession(table, Mark.blank(claim), claimant, null));
+	}
+
+	private Succession succession(FenceTable table, Mark mark, Claimant claimant, @Nullable MarkedTransaction own) {
+		return new Succession(table, statements(table.session()).orElseThrow(), mark, claimant, own, this.second,
+				this.rights);
+	}
+
+	/** Return what to do about a blockage that no termination has ended. */
+	String remedy() {
+		return this.rights.recentDenial()
+			.map((denied) -> "The library may not end it (" + denied.evidence() + "): " + denied.remedy())
+			.orElse("The library could not establish that it is an older holder's, and safe to end. End it in the database");
+	}
+
+	/** Return whether the database user may end connections. Asks the database. */
+	Assumption assumption() {
+		try {
+			return this.autoCommit
+				.call((session) -> statements(session).map((statements) -> this.rights.check(statements, session))
+					.orElseGet(() -> TerminationRights
+						.unknown(TerminationSettings.PROPERTY + " only applies to PostgreSQL, MySQL and MariaDB")));
+		}
+		catch (RuntimeException ex) {
+			return TerminationRights.unknown(String.valueOf(ex.getMessage()));
+		}
+	}
+
+	void close() {
+		this.second.close();
+	}
+
+}
