@@ -149,6 +149,12 @@ final class Callers {
 			this.caller.assertSucceeds();
 		}
 
+		/** Let the call go on, and wait until it has failed. */
+		void resumeAndFailWith(Class<? extends Throwable> type) {
+			this.succeeds.complete(true);
+			this.caller.assertFailsWith(type);
+		}
+
 		/** Let the call throw an exception, and wait for its end. */
 		void rollBack() {
 			this.succeeds.complete(false);

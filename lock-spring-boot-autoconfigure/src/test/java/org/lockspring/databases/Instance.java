@@ -4,13 +4,20 @@ import java.util.List;
 import java.util.Objects;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LocalLock;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.observation.LockObservations;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.boot.WebApplicationType;
@@ -28,6 +35,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** One instance of an ordinary JDBC application with {@link Methods}. */
 final class Instance implements AutoCloseable {
@@ -99,6 +108,14 @@ final class Instance implements AutoCloseable {
 		new TransactionTemplate(get(PlatformTransactionManager.class)).executeWithoutResult((status) -> work.run());
 	}
 
+	/**
+	 * Remove a lock from the store, which a holder on another instance does not notice.
+	 */
+	void expire(String key) {
+		HeldLocks stored = new HeldLocks(get(LockBackends.class), get(LockSettings.class));
+		assertThat(stored.release(key, stored.find(key).orElseThrow().owner())).isTrue();
+	}
+
 	/** Return the callers that wait for a lock. */
 	List<LocalLock> waiters() {
 		return get(LockTemplate.class).locks().stream().filter((lock) -> lock.owner() == null).toList();
@@ -143,6 +160,18 @@ final class Instance implements AutoCloseable {
 		@Bean
 		Methods methods() {
 			return new Methods();
+		}
+
+		@Bean
+		SimpleMeterRegistry meters() {
+			return new SimpleMeterRegistry();
+		}
+
+		@Bean
+		LockObservations observations(SimpleMeterRegistry meters) {
+			ObservationRegistry registry = ObservationRegistry.create();
+			registry.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+			return new LockObservations(registry, null);
 		}
 
 	}

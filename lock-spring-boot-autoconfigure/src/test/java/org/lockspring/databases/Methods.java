@@ -3,6 +3,8 @@ package org.lockspring.databases;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
+
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Annotated methods that run whatever a test passes to them. */
@@ -50,6 +52,17 @@ class Methods {
 	@Transactional(timeout = 300)
 	@DistributedLock(key = "#{#key}", mode = LockMode.CORRECTNESS, waitTime = "1s")
 	void waitBrieflyWithTimeout(String key, Runnable work) {
+		work.run();
+	}
+
+	@Transactional(timeout = 300)
+	@DistributedLock(key = "#{#key}", mode = LockMode.CORRECTNESS, waitTime = "5m")
+	void waitingWithTimeout(String key, Runnable work) {
+		work.run();
+	}
+
+	@Transactional(propagation = Propagation.REQUIRES_NEW)
+	void inNewTransaction(Runnable work) {
 		work.run();
 	}
 
