@@ -93,8 +93,11 @@ final class JdbcClaims {
 			}
 			this.blocked.claimed(claim);
 		}
+		catch (QueryTimeoutException | RowBlockedException ex) {
+			throw blocked(claim, ex, null);
+		}
 		catch (DataAccessException ex) {
-			throw LockFailure.isConcurrent(ex) ? blocked(claim, ex, null)
+			throw LockFailure.isConcurrent(ex) ? timedOut(claim.resource(), ex)
 					: new LockUnavailableException("The fencing guard cannot claim '%s' in its database: %s"
 						.formatted(claim.resource(), ex.getMessage()), ex, true);
 		}
