@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutionException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.internal.transaction.TransactionConflictException;
 import org.mybatis.spring.MyBatisSystemException;
 
@@ -29,6 +30,7 @@ public final class LockFailures {
 		StaleFencingTokenException stale = new StaleFencingTokenException(SECRET, older, newer, SECRET);
 		return List.of(new Failure("busy", busy(), true, 409, "Resource busy"),
 				new Failure("outage", outage(), true, 503, "Lock unavailable"),
+				new Failure("blocked", suppressing(outage(), new AlreadyLogged()), true, 503, "Lock unavailable"),
 				new Failure("lost", lost(), true, 503, "Lock lost"),
 				new Failure("stale", stale, true, 503, "Lock lost"),
 				new Failure("regression", new FencingTokenRegressionException(SECRET, older, newer, SECRET), true, 503,

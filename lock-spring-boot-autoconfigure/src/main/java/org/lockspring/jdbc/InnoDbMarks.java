@@ -89,6 +89,11 @@ final class InnoDbMarks implements MarkStatements {
 		}
 	}
 
+	@Override
+	public boolean spansSchemas() {
+		return false;
+	}
+
 	/** A transaction cannot change its isolation level. */
 	@Override
 	public boolean searchesInTransaction() {

@@ -43,6 +43,9 @@ interface MarkStatements {
 	 */
 	boolean passGate(JdbcSession session, int transaction);
 
+	/** Return whether all connections with one URL see who relies on a transaction. */
+	boolean spansSchemas();
+
 	/** Return whether the next two methods also work in an open transaction. */
 	boolean searchesInTransaction();
 

@@ -1,6 +1,7 @@
 package org.lockspring.jdbc;
 
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import org.lockspring.LockLostException;
@@ -15,11 +16,10 @@ import org.lockspring.sql.FenceClaim;
  *
  * @param session runs statements in the transaction of the calling thread
  * @param current returns that transaction
- * @param routed whether that transaction may use another database, where a successor
- * would not look for its mark
+ * @param sameDatabase whether that transaction is known to use the database of this one
  */
 record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transaction, JdbcSession session,
-		Supplier<Optional<MarkedTransaction>> current, boolean routed) implements TerminableClaim {
+		Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase) implements TerminableClaim {
 
 	@Override
 	public void run() {
@@ -39,13 +39,13 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	}
 
 	@Override
-	public boolean isMarkInTime() {
-		return this.transaction.passGate(this.session);
+	public boolean isMarkSeen() {
+		return this.sameDatabase.getAsBoolean() && this.transaction.passGate(this.session);
 	}
 
 	@Override
 	public void repeat(boolean marked) {
-		if ((!marked || this.routed) && !this.transaction.exempt(this.claim)) {
+		if (!marked && !this.transaction.exempt(this.claim)) {
 			throw new LockLostException("A newer holder is ending the transaction that has claimed "
 					+ LockRequest.describe(this.claim.resource()));
 		}

@@ -105,6 +105,11 @@ final class PostgreSqlMarks implements MarkStatements {
 	}
 
 	@Override
+	public boolean spansSchemas() {
+		return true;
+	}
+
+	@Override
 	public boolean searchesInTransaction() {
 		return true;
 	}

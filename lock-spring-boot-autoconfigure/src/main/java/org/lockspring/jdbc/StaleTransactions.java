@@ -3,6 +3,7 @@ package org.lockspring.jdbc;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -71,8 +72,17 @@ final class StaleTransactions {
 	OpenClaim terminable(OpenClaim open, FenceClaim claim, JdbcSession session) {
 		return current(session)
 			.<OpenClaim>map((transaction) -> new MarkedClaim(open, claim, transaction, session, () -> current(session),
-					Routing.isPossible(this.dataSource)))
+					sameDatabase(session)))
 			.orElse(open);
+	}
+
+	/** Return a check whether a later transaction sets its marks beside this one's. */
+	private BooleanSupplier sameDatabase(JdbcSession session) {
+		if (!Routing.isPossible(this.dataSource)) {
+			return () -> true;
+		}
+		String url = session.url();
+		return () -> statements(session).orElseThrow().spansSchemas() && url.equals(session.url());
 	}
 
 	/** As {@link FenceTable#claimAndCheck}, which also fails for a marked blocker. */

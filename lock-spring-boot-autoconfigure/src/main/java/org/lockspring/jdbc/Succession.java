@@ -71,8 +71,7 @@ final class Succession {
 				throw new QueryTimeoutException("Another transaction has kept the row locked");
 			}
 			if (search == Search.NOTHING) {
-				// Only a wait in the database takes part in its detection of
-				// deadlocks
+				// The database detects no deadlock while we poll
 				ordinary.accept(this.table.withTimeout(deadline.left()));
 				this.statements.tryClaim(this.table, this.mark, ordinary);
 				return;

@@ -247,7 +247,7 @@ final class Claim {
 			return other.beginCommit(other.repetition, lease::isConfirmed);
 		}
 		boolean marked = (other.equals(this.markedFor) || terminable.markReliance(this.claimant))
-				&& terminable.isMarkInTime();
+				&& terminable.isMarkSeen();
 		return other.beginCommit(() -> terminable.repeat(marked),
 				() -> marked && lease.isConfirmed() && terminable.hasNoSuccessor());
 	}

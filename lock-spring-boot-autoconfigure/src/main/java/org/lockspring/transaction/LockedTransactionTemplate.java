@@ -55,8 +55,8 @@ public final class LockedTransactionTemplate {
 
 	/**
 	 * Follows the transaction's name, like the parameters of an overloaded method. The
-	 * fence remembers for each signature whether one claim is enough, so it contains
-	 * everything on which that depends.
+	 * fence remembers for each signature whether one claim is enough and how long it
+	 * waits, so it contains everything on which that depends.
 	 */
 	private final String signature;
 
@@ -83,7 +83,7 @@ public final class LockedTransactionTemplate {
 		this.definition = new DefaultTransactionDefinition(definition);
 		this.signature = managerIds.computeIfAbsent(manager, (absent) -> lastManagerId.incrementAndGet()) + ","
 				+ definition.getPropagationBehavior() + "," + definition.getIsolationLevel() + ","
-				+ definition.isReadOnly();
+				+ definition.isReadOnly() + "," + definition.getTimeout();
 	}
 
 	/**

@@ -1,5 +1,7 @@
 package org.lockspring.databases;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
+import javax.sql.DataSource;
+
+import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockException;
@@ -234,10 +239,23 @@ abstract class StaleTransactionContract extends TerminationContract {
 	@Test
 	void holderIsSparedIfItsInnerCommitsMayHaveNoMarkInThisDatabase() {
 		String routed = newKey();
-		Methods unknownPool = terminating(Instance.sharedPool(this.database, 4)).methods();
-		Holder first = stall(routed, (pause) -> unknownPool.now(routed, () -> {
-			unknownPool.inNewTransaction(Methods.NOTHING);
-			pause.run();
+		DataSource otherTenant = terminating(Disguise.pool(this.engine.freshDatabase(), this.sent)).dataSource();
+		AtomicReference<Thread> switched = new AtomicReference<>();
+		HikariDataSource router = new HikariDataSource() {
+
+			@Override
+			public Connection getConnection() throws SQLException {
+				return switched.compareAndSet(Thread.currentThread(), null) ? otherTenant.getConnection()
+						: super.getConnection();
+			}
+
+		};
+		router.setDataSource(this.database);
+		router.setMinimumIdle(0);
+		Methods tenants = terminating(router).methods();
+		Holder first = stall(routed, (pause) -> tenants.now(routed, () -> {
+			switched.set(Thread.currentThread());
+			tenants.inNewTransaction(() -> this.sent.before("COMMIT", pause));
 		}));
 		String trailing = newKey();
 		Holder second = stall(trailing,

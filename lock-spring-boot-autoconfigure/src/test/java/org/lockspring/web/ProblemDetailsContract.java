@@ -82,8 +82,10 @@ abstract class ProblemDetailsContract {
 		run(List.of(enabled()), List.of(), (client) -> {
 			client.post("/now/busy");
 			client.post("/now/outage");
+			client.post("/now/blocked");
 		});
-		assertThat(output).containsPattern("ERROR.*POST /now/outage gets status 503")
+		assertThat(output).doesNotContain("/now/blocked")
+			.containsPattern("ERROR.*POST /now/outage gets status 503")
 			.contains("LockUnavailableException: secret", "Caused by: java.lang.IllegalStateException: secret")
 			.doesNotContain("LockNotAcquiredException");
 	}

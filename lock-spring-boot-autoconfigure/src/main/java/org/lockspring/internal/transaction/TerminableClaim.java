@@ -15,15 +15,15 @@ public interface TerminableClaim extends OpenClaim {
 	boolean markReliance(Claimant claimant);
 
 	/**
-	 * Return whether every successor will see the mark that has just been set. One that
-	 * has already looked could still end this claim.
+	 * Return whether every successor will see the mark that has just been set. One may
+	 * have looked already, or look in another database.
 	 */
-	boolean isMarkInTime();
+	boolean isMarkSeen();
 
 	/**
 	 * Repeat the claim as {@link #run}, and exempt its transaction from termination for
 	 * good unless a mark protects it.
-	 * @param marked whether the committing transaction has set its mark in time
+	 * @param marked whether successors see the mark of the committing transaction
 	 */
 	void repeat(boolean marked);
 
