@@ -95,8 +95,8 @@ final class Campaign {
 
 	private static Database database(Backend backend) {
 		return switch (backend) {
-			case TRANSACTION_MARIADB -> Database.MARIADB;
-			case REDIS_MYSQL, TRANSACTION_MYSQL -> Database.MYSQL;
+			case TRANSACTION_MARIADB, TAKEOVER_MARIADB -> Database.MARIADB;
+			case REDIS_MYSQL, TRANSACTION_MYSQL, TAKEOVER_MYSQL -> Database.MYSQL;
 			case TRANSACTION_H2 -> Database.H2;
 			default -> Database.POSTGRESQL;
 		};
@@ -143,6 +143,15 @@ final class Campaign {
 				"lock.correctness.backend", backend.label(), "lock.ttl", Timing.TTL.toMillis() + "ms", "lock.wait-time",
 				Timing.WAIT.toMillis() + "ms"));
 		properties.putAll(store.properties(worker));
+		if (backend.isForTakeovers()) {
+			properties.put("lock.fencing.jdbc.terminate-stale-transactions",
+					String.valueOf(backend != Backend.TAKEOVER_OFF));
+			properties.put("lock.fencing.claim-timeout", Timing.CLAIM_TIMEOUT.toMillis() + "ms");
+			properties.put("spring.datasource.url", resources.linkUrl(worker));
+			// Enough for a worker that holds every key: the bound allows no wait for the
+			// pool
+			properties.put("spring.datasource.hikari.maximum-pool-size", "25");
+		}
 		return properties;
 	}
 

@@ -57,7 +57,7 @@ final class CellRun {
 		this.workers.assign(this.cell.assignment());
 		// New workers take seconds to get a first lock, and earlier faults hit no holder
 		this.workers.awaitGrants(this.cell.assignment(), assigned, WARM_UP);
-		List<Injected> faults = new Injector(new Arena(this.workers, this.store)).run(this.schedule);
+		List<Injected> faults = new Injector(new Arena(this.workers, this.store, this.resources)).run(this.schedule);
 		this.store.links().forEach(FaultProxy::heal);
 		this.workers.awaitWorking();
 		long healed = System.nanoTime();

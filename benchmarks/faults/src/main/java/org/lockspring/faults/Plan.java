@@ -85,6 +85,14 @@ record Plan(List<Cell> cells, Duration length, boolean isSelection) {
 					taken.merge(cell.backend(), 1, Integer::sum);
 				});
 		}
+		// Stores that share few kinds of faults may have got none
+		List<Cell> shuffled = new ArrayList<>(all);
+		Collections.shuffle(shuffled, random);
+		for (Cell cell : shuffled) {
+			if (selection.stream().noneMatch((selected) -> selected.backend() == cell.backend())) {
+				selection.add(cell);
+			}
+		}
 		return all.stream().filter(selection::contains).toList();
 	}
 

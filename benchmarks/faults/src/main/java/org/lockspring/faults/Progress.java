@@ -73,7 +73,8 @@ final class Progress {
 
 	/** An empty history satisfies every checker. */
 	static boolean isMeaningful(Result result) {
-		return !result.broken().isEmpty() || (result.faults() > 0 && result.count(Outcome.OK) > 0);
+		boolean hit = result.cell().nemesis().needsTakeover() ? !result.takeovers().isEmpty() : result.faults() > 0;
+		return !result.broken().isEmpty() || (hit && result.count(Outcome.OK) > 0);
 	}
 
 }

@@ -35,7 +35,7 @@ record Summary(Progress progress, boolean modelCaught, boolean complete) {
 			.toList();
 		return section("Planned, but not run", notRun())
 				+ section("Undecided (not caught, but with attempts left)", undecided())
-				+ section("Run without a successful operation or without a fault", empty);
+				+ section("Run without a successful operation or without a fault that hit", empty);
 	}
 
 	private static String section(String title, List<Cell> cells) {

@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
+import org.lockspring.faults.checker.Takeover;
+import org.lockspring.faults.history.Injected;
+import org.lockspring.faults.history.Operation;
 import org.lockspring.faults.history.Outcome;
 import org.lockspring.faults.matrix.Cell;
 import org.lockspring.faults.matrix.Kind;
@@ -14,6 +17,9 @@ import org.lockspring.faults.matrix.Result;
 
 /** A campaign whose startups and runs only advance a virtual clock. */
 final class VirtualCampaign {
+
+	private static final Takeover TAKEOVER = new Takeover(new Injected("fault", 0, 1, "w"),
+			Operation.begin("a", "w", "counter", List.of("k")), "k", Duration.ZERO);
 
 	/** The runs after each start of a backend. */
 	final List<List<Cell>> turns = new ArrayList<>();
@@ -55,7 +61,8 @@ final class VirtualCampaign {
 		this.turns.get(this.turns.size() - 1).add(cell);
 		this.now += this.plan.lengthOf(attempt).plus(this.recovery).toNanos();
 		return new Result(cell, 100, Map.of(Outcome.OK, this.successes), 1, 0, 0,
-				this.breaksPromise.test(cell) ? Map.of(cell.promised().iterator().next(), List.of("found")) : Map.of());
+				this.breaksPromise.test(cell) ? Map.of(cell.promised().iterator().next(), List.of("found")) : Map.of(),
+				List.of(TAKEOVER));
 	}
 
 	List<Cell> runs() {

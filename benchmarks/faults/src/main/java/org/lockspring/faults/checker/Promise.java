@@ -43,6 +43,11 @@ public enum Promise {
 	/** A job with a shortest hold does not run again within it. */
 	MIN_HOLD(Holders::minHold),
 
+	/**
+	 * While a worker is frozen or has vanished, the others soon commit under its keys.
+	 */
+	TAKEOVER(Takeover::violations),
+
 	/** Once the faults are over, every workload soon gets its locks again. */
 	LIVENESS(Recovery::live),
 

@@ -20,7 +20,8 @@ final class Writes {
 
 	/** The workloads whose effect is a write to a resource. */
 	private static final Set<String> WRITERS = Set.of("counter", "transfers", "register", "requests", "retries",
-			"deadlocks", "savepoints", "lookups", "journal", "once", "calls", "reactive", "documents", "rush");
+			"deadlocks", "savepoints", "lookups", "journal", "once", "calls", "reactive", "documents", "rush", "nested",
+			"backlog");
 
 	private Writes() {
 	}

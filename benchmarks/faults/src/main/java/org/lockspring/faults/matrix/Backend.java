@@ -13,7 +13,7 @@ import org.lockspring.faults.nemesis.Nemesis;
 public enum Backend {
 
 	/** One Redis, or its standby. */
-	REDIS(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.CONNECTIONS_KILLED))),
+	REDIS(allBut(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.CONNECTIONS_KILLED)),
 
 	/**
 	 * The same, with the fenced data in MySQL, under the faults that produce stale
@@ -23,8 +23,8 @@ public enum Backend {
 			Nemesis.CONNECTIONS_KILLED, Nemesis.PARTITION, Nemesis.LATE_REPLIES, Nemesis.COMBINED)),
 
 	/** Three independent servers of Redis. */
-	REDLOCK(EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.CONNECTIONS_KILLED,
-			Nemesis.STORE_FAILOVER, Nemesis.STORE_EMPTY_CLOCK_BACK))),
+	REDLOCK(allBut(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.CONNECTIONS_KILLED, Nemesis.STORE_FAILOVER,
+			Nemesis.STORE_EMPTY_CLOCK_BACK)),
 
 	/**
 	 * One etcd. Its clock cannot be stepped: it asks the kernel without the C library.
@@ -57,7 +57,22 @@ public enum Backend {
 
 	/** The same with H2, whose databases would not survive a restart. */
 	TRANSACTION_H2(
-			EnumSet.of(Nemesis.WORKER_PAUSE, Nemesis.WORKER_KILL, Nemesis.STORE_PAUSE, Nemesis.CONNECTIONS_KILLED));
+			EnumSet.of(Nemesis.WORKER_PAUSE, Nemesis.WORKER_KILL, Nemesis.STORE_PAUSE, Nemesis.CONNECTIONS_KILLED)),
+
+	/** One Redis, with workers that end stale transactions in PostgreSQL. */
+	TAKEOVER_POSTGRESQL(ofTakeovers()),
+
+	/** The same with MySQL. */
+	TAKEOVER_MYSQL(ofTakeovers()),
+
+	/** The same with MariaDB. */
+	TAKEOVER_MARIADB(ofTakeovers()),
+
+	/** The same with PostgreSQL, which has the locks too. */
+	TAKEOVER_JDBC(ofTakeovers()),
+
+	/** For a control: as {@link #TAKEOVER_POSTGRESQL}, but no transaction is ended. */
+	TAKEOVER_OFF(EnumSet.noneOf(Nemesis.class));
 
 	private final Set<Nemesis> nemeses;
 
@@ -65,10 +80,21 @@ public enum Backend {
 		this.nemeses = nemeses;
 	}
 
+	private static Set<Nemesis> ofTakeovers() {
+		return EnumSet.of(Nemesis.WORKER_FREEZE, Nemesis.WORKER_VANISH);
+	}
+
+	/** Also without those that need a setup for takeovers. */
+	private static Set<Nemesis> allBut(Nemesis first, Nemesis... others) {
+		Set<Nemesis> nemeses = EnumSet.complementOf(EnumSet.of(first, others));
+		nemeses.removeAll(ofTakeovers());
+		return nemeses;
+	}
+
 	private static Set<Nemesis> ofAnyDatabase() {
-		return EnumSet.complementOf(EnumSet.of(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.STORE_FAILOVER,
-				Nemesis.STORE_TRUNCATED, Nemesis.STORE_CLOCK_AHEAD, Nemesis.STORE_CLOCK_BACK,
-				Nemesis.STORE_EMPTY_CLOCK_BACK, Nemesis.SCRIPT_FLUSH, Nemesis.CLIENT_PAUSE, Nemesis.MEMORY_FULL));
+		return allBut(Nemesis.WORKER_STALL, Nemesis.STORE_ELECTION, Nemesis.STORE_FAILOVER, Nemesis.STORE_TRUNCATED,
+				Nemesis.STORE_CLOCK_AHEAD, Nemesis.STORE_CLOCK_BACK, Nemesis.STORE_EMPTY_CLOCK_BACK,
+				Nemesis.SCRIPT_FLUSH, Nemesis.CLIENT_PAUSE, Nemesis.MEMORY_FULL);
 	}
 
 	private static Set<Nemesis> ofAnyStore() {
@@ -96,6 +122,14 @@ public enum Backend {
 	 */
 	public String label() {
 		return name().toLowerCase(Locale.ROOT).replace('_', '-');
+	}
+
+	/**
+	 * Return whether it is set up to check progress during a fault.
+	 * @return whether claims wait briefly, and the database is behind proxies
+	 */
+	public boolean isForTakeovers() {
+		return name().startsWith("TAKEOVER");
 	}
 
 	/**

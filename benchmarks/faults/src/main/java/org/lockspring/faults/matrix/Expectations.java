@@ -42,7 +42,8 @@ public record Expectations(Set<Promise> broken, String reason) {
 						? new Expectations(EXCLUSION_AND_TOKENS,
 								"the counter starts over, so applications reject its tokens until they restart")
 						: EVERYTHING;
-			case MONGODB -> EVERYTHING;
+			case MONGODB, TAKEOVER_POSTGRESQL, TAKEOVER_MYSQL, TAKEOVER_MARIADB, TAKEOVER_JDBC, TAKEOVER_OFF ->
+				EVERYTHING;
 			case JDBC -> (nemesis == Nemesis.STORE_EMPTY)
 					? new Expectations(EXCLUSION, "the entry is lost; tokens continue from the database's clock")
 					: EVERYTHING;

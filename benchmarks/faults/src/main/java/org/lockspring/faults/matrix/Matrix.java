@@ -51,9 +51,14 @@ public final class Matrix {
 	private static Cell correctness(Backend backend, Nemesis nemesis) {
 		String name = backend.label() + "/" + nemesis.label();
 		Expectations expectations = Expectations.of(backend, nemesis);
-		return new Cell(name, Kind.CORRECTNESS, backend, nemesis,
-				new Assignment(name, "correctness", Guard.NONE, Pace.QUICK, workloads(backend)),
-				expectations.promised(), expectations.reason());
+		return new Cell(name, Kind.CORRECTNESS, backend, nemesis, assignment(name, backend), expectations.promised(),
+				expectations.reason());
+	}
+
+	private static Assignment assignment(String name, Backend backend) {
+		return backend.isForTakeovers()
+				? new Assignment(name, "correctness", Guard.NONE, Pace.STEADY, Assignment.FOR_TAKEOVERS)
+				: new Assignment(name, "correctness", Guard.NONE, Pace.QUICK, workloads(backend));
 	}
 
 	private static List<String> workloads(Backend backend) {
@@ -114,7 +119,15 @@ public final class Matrix {
 						List.of(Editors.NAME), Nemesis.STORE_FAILOVER, Promise.ONE_VALID_HOLDER,
 						"a lock is granted before a majority has it"),
 				control("plain-incr", "control-incr", Guard.NONE, "tickets", Nemesis.STORE_EMPTY, Promise.TOKENS_UNIQUE,
-						"INCR in a store that forgets"));
+						"INCR in a store that forgets"),
+				noTermination());
+	}
+
+	private static Cell noTermination() {
+		String name = "control/no-termination";
+		return new Cell(name, Kind.CONTROL, Backend.TAKEOVER_OFF, Nemesis.WORKER_FREEZE,
+				assignment(name, Backend.TAKEOVER_OFF), Set.of(Promise.TAKEOVER),
+				"nobody ends the transaction of a stalled holder");
 	}
 
 	private static Cell control(String mistake, String locking, Guard guard, String workload, Nemesis nemesis,

@@ -6,6 +6,7 @@ import java.util.Map;
 
 import org.lockspring.faults.checker.Holders;
 import org.lockspring.faults.checker.Promise;
+import org.lockspring.faults.checker.Takeover;
 import org.lockspring.faults.history.History;
 import org.lockspring.faults.history.Operation;
 import org.lockspring.faults.history.Outcome;
@@ -20,9 +21,10 @@ import org.lockspring.faults.history.Outcome;
  * @param refused how many operations of stale holders were refused
  * @param overlaps how many bodies began while another one of the same key ran
  * @param violations of every promise, whether it was given or not
+ * @param takeovers the keys whose holders froze or vanished in a transaction
  */
 public record Result(Cell cell, int operations, Map<Outcome, Integer> outcomes, int faults, int refused, int overlaps,
-		Map<Promise, List<String>> violations) {
+		Map<Promise, List<String>> violations, List<Takeover> takeovers) {
 
 	/**
 	 * Check a history.
@@ -42,7 +44,7 @@ public record Result(Cell cell, int operations, Map<Outcome, Integer> outcomes, 
 		}
 		int refused = (int) history.operations().stream().filter(Operation::isRefused).count();
 		return new Result(cell, history.operations().size(), outcomes, history.faults().size(), refused,
-				Holders.duplicates(history), violations);
+				Holders.duplicates(history), violations, Takeover.inTransactions(history));
 	}
 
 	/**

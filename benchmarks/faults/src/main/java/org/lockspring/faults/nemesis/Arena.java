@@ -3,6 +3,7 @@ package org.lockspring.faults.nemesis;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
+import org.lockspring.faults.resource.Resources;
 import org.lockspring.faults.store.Store;
 import org.lockspring.faults.worker.WorkerProcess;
 import org.lockspring.faults.worker.Workers;
@@ -13,8 +14,9 @@ import org.lockspring.testing.FaultProxy;
  *
  * @param workers the workers
  * @param store the store of their locks
+ * @param resources what the locks protect
  */
-public record Arena(Workers workers, Store store) {
+public record Arena(Workers workers, Store store, Resources resources) {
 
 	WorkerProcess worker(Fault fault) {
 		return this.workers.get(fault.target());
@@ -34,6 +36,12 @@ public record Arena(Workers workers, Store store) {
 		for (int i = 0; i < width; i++) {
 			hit.accept(this.store.links().get((fault.target() + i) % size));
 		}
+	}
+
+	/** Hit the ways of one worker to the store and to the database. */
+	void network(Fault fault, Consumer<FaultProxy> hit) {
+		links(fault, hit);
+		hit.accept(this.resources.link(fault.target()));
 	}
 
 	/** Hit every way to the store. */

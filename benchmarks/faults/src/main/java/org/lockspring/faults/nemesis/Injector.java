@@ -49,7 +49,9 @@ public final class Injector {
 			}
 			else {
 				fault.kind().end(this.arena, fault);
-				injected.add(new Injected(fault.toString(), begun.getOrDefault(fault, start), System.nanoTime()));
+				String absent = fault.kind().needsTakeover() ? this.arena.worker(fault).name() : null;
+				injected
+					.add(new Injected(fault.toString(), begun.getOrDefault(fault, start), System.nanoTime(), absent));
 			}
 		}
 		return injected;

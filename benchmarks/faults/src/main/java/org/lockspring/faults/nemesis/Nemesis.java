@@ -22,6 +22,13 @@ public enum Nemesis {
 	/** SIGSTOP until the next holder is at work: for controls, which need just that. */
 	WORKER_STALL((arena, fault) -> arena.worker(fault).pause(), (arena, fault) -> arena.worker(fault).resume(), 1.5),
 
+	/** SIGSTOP for longer than {@link Timing#TAKEOVER}. */
+	WORKER_FREEZE((arena, fault) -> arena.worker(fault).pause(), (arena, fault) -> arena.worker(fault).resume(), 3.1),
+
+	/** For as long, a worker reaches neither the store nor the database. */
+	WORKER_VANISH((arena, fault) -> arena.network(fault, FaultProxy::blackhole),
+			(arena, fault) -> arena.network(fault, FaultProxy::heal), 3.1),
+
 	/** SIGKILL, and a new process. */
 	WORKER_KILL((arena, fault) -> arena.worker(fault).kill(), (arena, fault) -> arena.worker(fault).restart(), 0.2),
 
@@ -135,6 +142,14 @@ public enum Nemesis {
 	 */
 	public String label() {
 		return name().toLowerCase(Locale.ROOT).replace('_', '-');
+	}
+
+	/**
+	 * Return whether the other workers must take over the keys of the one that is hit.
+	 * @return whether progress is checked during the fault
+	 */
+	public boolean needsTakeover() {
+		return this == WORKER_FREEZE || this == WORKER_VANISH;
 	}
 
 	/**

@@ -45,7 +45,8 @@ public record Schedule(List<Fault> faults) {
 				faults.add(fault);
 				end = Math.max(end, fault.end());
 			}
-			at = end + TTL / 3 + random.nextInt(TTL);
+			// Work goes on during a takeover, so it needs less time between the faults
+			at = end + TTL / 3 + (nemesis.needsTakeover() ? 0 : random.nextInt(TTL));
 		}
 		faults.sort(Comparator.comparingInt(Fault::at));
 		return new Schedule(List.copyOf(faults));

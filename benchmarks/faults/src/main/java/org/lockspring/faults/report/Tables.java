@@ -1,5 +1,6 @@
 package org.lockspring.faults.report;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.faults.checker.Promise;
+import org.lockspring.faults.checker.Takeover;
 import org.lockspring.faults.history.Outcome;
 import org.lockspring.faults.matrix.Backend;
 import org.lockspring.faults.matrix.Kind;
@@ -41,7 +43,7 @@ public final class Tables {
 
 	@Override
 	public String toString() {
-		return Stream.of(correctness(), exceptions(), totals(), counted(), controls())
+		return Stream.of(correctness(), exceptions(), totals(), takeovers(), counted(), controls())
 			.collect(Collectors.joining("\n"));
 	}
 
@@ -93,6 +95,29 @@ public final class Tables {
 		return table(
 				List.of("", "operations", "ok", "failed", "unknown", "faults", "refused", "overlaps", "violations"),
 				rows);
+	}
+
+	private String takeovers() {
+		List<Result> runs = this.results.stream().filter((result) -> result.cell().nemesis().needsTakeover()).toList();
+		List<List<String>> rows = new ArrayList<>();
+		runs.forEach((run) -> rows.add(takeovers(run.cell().name(), List.of(run))));
+		rows.add(takeovers("all but the control",
+				runs.stream().filter((run) -> run.cell().kind() != Kind.CONTROL).toList()));
+		return table(List.of("takeovers", "faults", "in a transaction", "keys", "late", "median", "maximum"), rows);
+	}
+
+	private static List<String> takeovers(String name, List<Result> runs) {
+		List<Takeover> keys = runs.stream().flatMap((run) -> run.takeovers().stream()).toList();
+		List<Duration> delays = keys.stream().map(Takeover::delay).filter(Objects::nonNull).sorted().toList();
+		return List.of(name, sum(runs, Result::faults),
+				String.valueOf(keys.stream().map(Takeover::fault).distinct().count()), String.valueOf(keys.size()),
+				String.valueOf(keys.stream().filter(Takeover::isLate).count()), millis(delays, keys.size() / 2),
+				millis(delays, keys.size() - 1));
+	}
+
+	/** The keys that were never taken over rank last, and have no delay. */
+	private static String millis(List<Duration> delays, int rank) {
+		return (rank >= 0 && rank < delays.size()) ? delays.get(rank).toMillis() + " ms" : "-";
 	}
 
 	private static String sum(List<Result> results, ToIntFunction<Result> value) {

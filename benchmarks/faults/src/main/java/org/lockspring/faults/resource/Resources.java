@@ -1,5 +1,6 @@
 package org.lockspring.faults.resource;
 
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import org.lockspring.faults.workload.Retries;
 import org.lockspring.faults.workload.Rush;
 import org.lockspring.faults.workload.Savepoints;
 import org.lockspring.faults.workload.Transfers;
+import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.RedisServer;
 
 import org.springframework.core.io.ByteArrayResource;
@@ -76,6 +78,8 @@ public final class Resources implements AutoCloseable {
 	private final DriverManagerDataSource dataSource;
 
 	private final JdbcTemplate jdbc;
+
+	private final Map<Integer, FaultProxy> links = new HashMap<>();
 
 	private final RedisServer register = RedisServer.start();
 
@@ -130,6 +134,28 @@ public final class Resources implements AutoCloseable {
 	 */
 	public String url() {
 		return Objects.requireNonNull(this.dataSource.getUrl());
+	}
+
+	/**
+	 * Return a way to the database that can be cut for one worker.
+	 * @param worker the number of the worker
+	 * @return the same proxy each time
+	 */
+	public FaultProxy link(int worker) {
+		return this.links.computeIfAbsent(worker, (key) -> FaultProxy.to("127.0.0.1", port()));
+	}
+
+	/**
+	 * Return how a worker reaches the database through its {@linkplain #link link}.
+	 * @param worker the number of the worker
+	 * @return a JDBC URL
+	 */
+	public String linkUrl(int worker) {
+		return url().replace(":" + port() + "/", ":" + link(worker).port() + "/");
+	}
+
+	private int port() {
+		return URI.create(url().substring("jdbc:".length())).getPort();
 	}
 
 	/**
@@ -295,6 +321,7 @@ public final class Resources implements AutoCloseable {
 
 	@Override
 	public void close() {
+		this.links.values().forEach(FaultProxy::close);
 		this.register.close();
 		this.documentClient.close();
 		this.documentServer.shutdownNow();

@@ -19,12 +19,13 @@ public final class Stores {
 	 */
 	public static Store start(Backend backend, Resources resources) {
 		return switch (backend) {
-			case REDIS, REDIS_MYSQL -> new RedisStore(resources);
+			case REDIS, REDIS_MYSQL, TAKEOVER_POSTGRESQL, TAKEOVER_MYSQL, TAKEOVER_MARIADB, TAKEOVER_OFF ->
+				new RedisStore(resources);
 			case REDLOCK -> new RedlockStore();
 			case ETCD -> new EtcdStore();
 			case ZOOKEEPER -> new ZooKeeperStore();
 			case MONGODB -> new MongoStore();
-			case JDBC -> new JdbcStore(resources);
+			case JDBC, TAKEOVER_JDBC -> new JdbcStore(resources);
 			case TRANSACTION, TRANSACTION_MARIADB, TRANSACTION_MYSQL, TRANSACTION_H2 -> new TransactionStore(resources);
 		};
 	}

@@ -20,6 +20,10 @@ public record Assignment(String run, String locking, Guard guard, Pace pace, Lis
 	public static final List<String> ALL = List.of("counter", "transfers", "register", "tickets", "job", "requests",
 			"retries", "savepoints", "lookups", "journal", "leader", "once", "calls", "reactive", "documents");
 
+	/** Those with short, fenced transactions, whose keys all workers keep asking for. */
+	public static final List<String> FOR_TAKEOVERS = List.of("counter", "requests", "journal", "savepoints", "nested",
+			"backlog");
+
 	/** Those that need shared locks. */
 	public static final List<String> SHARED = List.of("readers", "writers");
 

@@ -39,6 +39,10 @@ record WorkerFiles(Path directory) {
 		replace(this.directory.resolve(worker + ".state"), "");
 	}
 
+	void keepLog(String worker, String output) {
+		replace(this.directory.resolve(worker + ".log"), output);
+	}
+
 	Path histories(String run) {
 		return this.directory.resolve("histories").resolve(run.replace('/', '.'));
 	}

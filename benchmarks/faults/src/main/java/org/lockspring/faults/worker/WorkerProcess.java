@@ -42,6 +42,14 @@ public final class WorkerProcess implements AutoCloseable {
 		return TestJvm.startInOwnSession(this.clock, OPTIONS, WorkerApplication.class, this.arguments);
 	}
 
+	/**
+	 * Return the name under which histories have it.
+	 * @return one word
+	 */
+	public String name() {
+		return this.name;
+	}
+
 	/** Stop all of its threads. */
 	public void pause() {
 		this.jvm.pause();
@@ -94,6 +102,7 @@ public final class WorkerProcess implements AutoCloseable {
 
 	@Override
 	public void close() {
+		this.files.keepLog(this.name, output());
 		this.jvm.close();
 	}
 

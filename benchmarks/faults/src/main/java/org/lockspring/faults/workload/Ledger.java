@@ -91,6 +91,18 @@ public class Ledger {
 	}
 
 	/**
+	 * Move money in a new transaction.
+	 * @param keys which accounts
+	 * @param holding their locks
+	 * @param step how
+	 * @throws InterruptedException if the body is interrupted
+	 */
+	@Transactional(propagation = Propagation.REQUIRES_NEW)
+	public void transferInNewTransaction(List<String> keys, Holding holding, Step step) throws InterruptedException {
+		transfer(keys, holding, step);
+	}
+
+	/**
 	 * Write back what was read before this transaction. The commit may take so long that
 	 * the lease ends meanwhile.
 	 * @param key what

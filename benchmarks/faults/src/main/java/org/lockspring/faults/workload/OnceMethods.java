@@ -23,6 +23,17 @@ public class OnceMethods {
 	}
 
 	/**
+	 * Run a body once, and tell a busy lock from work that is done.
+	 * @param item what to lock, never a key of another method
+	 * @param body what to run
+	 * @throws Exception if the lock is busy or the work is done, or as the body throws
+	 */
+	@DistributedLock(key = "#item", mode = LockMode.CORRECTNESS, once = "forever")
+	public void foreverOrThrow(String item, Locking.Body body) throws Exception {
+		body.run(new LockedByAnnotation());
+	}
+
+	/**
 	 * Run a body once in each second.
 	 * @param job what to lock, never a key of the other method
 	 * @param body what to run

@@ -28,6 +28,16 @@ public enum Pace {
 
 	},
 
+	/**
+	 * Holders are nearly always in their transactions, and need little processor time.
+	 */
+	STEADY {
+		@Override
+		int millis(Random random) {
+			return 200 + random.nextInt(200);
+		}
+	},
+
 	/** So long that a stalled holder comes back while the next one is at work. */
 	SLOW {
 

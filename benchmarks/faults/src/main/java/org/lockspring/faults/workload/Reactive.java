@@ -41,13 +41,12 @@ public class Reactive implements Workload {
 	}
 
 	private static Connected connect(DataSourceProperties properties, String origin) {
-		ConnectionFactory connections = ConnectionFactories
-			.get(ConnectionFactoryOptions.parse(properties.determineUrl().replaceFirst("jdbc", "r2dbc"))
-				.mutate()
-				.option(ConnectionFactoryOptions.USER, properties.determineUsername())
-				.option(ConnectionFactoryOptions.PASSWORD,
-						Objects.requireNonNullElse(properties.determinePassword(), ""))
-				.build());
+		String url = properties.determineUrl().replaceFirst("jdbc", "r2dbc").replace(":mariadb:", ":mysql:");
+		ConnectionFactory connections = ConnectionFactories.get(ConnectionFactoryOptions.parse(url)
+			.mutate()
+			.option(ConnectionFactoryOptions.USER, properties.determineUsername())
+			.option(ConnectionFactoryOptions.PASSWORD, Objects.requireNonNullElse(properties.determinePassword(), ""))
+			.build());
 		DatabaseClient database = DatabaseClient.create(connections);
 		// The database may be starting too
 		database.sql("SELECT 1").fetch().one().onErrorComplete().block();

@@ -13,6 +13,12 @@ public final class Timing {
 	/** How long to wait for a busy lock. */
 	public static final Duration WAIT = Duration.ofSeconds(3);
 
+	/** How long a claim waits in the runs that check takeovers. */
+	public static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(1);
+
+	/** How soon the others must commit under the keys of a worker that is gone. */
+	public static final Duration TAKEOVER = TTL.plus(CLAIM_TIMEOUT).plusSeconds(2);
+
 	/** How long a job keeps its lock at least. */
 	public static final Duration MIN_HOLD = Duration.ofMillis(600);
 

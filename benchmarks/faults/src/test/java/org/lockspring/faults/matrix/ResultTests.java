@@ -32,7 +32,7 @@ class ResultTests {
 
 	private static Result result(String name, Promise violated) {
 		Cell cell = Matrix.cells().stream().filter((one) -> one.name().equals(name)).findFirst().orElseThrow();
-		return new Result(cell, 1, Map.of(), 1, 0, 0, Map.of(violated, List.of("found")));
+		return new Result(cell, 1, Map.of(), 1, 0, 0, Map.of(violated, List.of("found")), List.of());
 	}
 
 }

@@ -1,5 +1,6 @@
 package org.lockspring.faults.report;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -7,6 +8,9 @@ import java.util.TreeMap;
 
 import org.junit.jupiter.api.Test;
 import org.lockspring.faults.checker.Promise;
+import org.lockspring.faults.checker.Takeover;
+import org.lockspring.faults.history.Injected;
+import org.lockspring.faults.history.Operation;
 import org.lockspring.faults.history.Outcome;
 import org.lockspring.faults.matrix.Cell;
 import org.lockspring.faults.matrix.Matrix;
@@ -42,6 +46,18 @@ class TablesTests {
 		assertThat(tables(result("control/no-fencing"))).contains("| **not caught** |  |");
 	}
 
+	@Test
+	void keyThatWasNeverTakenOverLeavesNoMaximum() {
+		Injected fault = new Injected("fault", 0, 1, "w");
+		Operation stalled = Operation.begin("a", "w", "counter", List.of("k"));
+		List<Takeover> keys = List.of(new Takeover(fault, stalled, "k", null),
+				new Takeover(fault, stalled, "l", Duration.ofSeconds(3)),
+				new Takeover(fault, stalled, "m", Duration.ofSeconds(2)));
+		Cell cell = result("takeover-mysql/worker-freeze").cell();
+		assertThat(tables(new Result(cell, 10, Map.of(), 2, 0, 0, Map.of(), keys)))
+			.contains("| takeover-mysql/worker-freeze | 2 | 1 | 3 | 1 | 3000 ms | - |");
+	}
+
 	private static String tables(Result result) {
 		return new Tables(List.of(result), "some steps").toString();
 	}
@@ -50,7 +66,7 @@ class TablesTests {
 		Cell cell = Matrix.cells().stream().filter((one) -> one.name().equals(name)).findFirst().orElseThrow();
 		Map<Promise, List<String>> violations = new TreeMap<>();
 		Arrays.stream(violated).forEach((promise) -> violations.put(promise, List.of("found")));
-		return new Result(cell, 10, Map.of(Outcome.OK, 10), 3, 4, 5, violations);
+		return new Result(cell, 10, Map.of(Outcome.OK, 10), 3, 4, 5, violations, List.of());
 	}
 
 }

@@ -40,7 +40,7 @@ class TimelineTests {
 
 	private static History history(Operation... operations) {
 		return new History(List.of(operations), List.of(),
-				List.of(new Injected("700 ms: worker-pause 1 for 750 ms", 1_000_000_000L, 1_750_000_000L)), 0,
+				List.of(new Injected("700 ms: worker-pause 1 for 750 ms", 1_000_000_000L, 1_750_000_000L, null)), 0,
 				Duration.ZERO, Duration.ZERO, List.of());
 	}
 
