@@ -6,10 +6,12 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 import org.lockspring.LockException;
 import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.faults.history.HistoryFile;
 import org.lockspring.faults.history.Operation;
 import org.lockspring.faults.history.Outcome;
@@ -122,7 +124,10 @@ final class Shift implements AutoCloseable {
 	 * the outcome is unknown.
 	 */
 	static Outcome outcome(Exception ex, boolean transactional) {
-		if (ex instanceof LockOutcomeUnknownException) {
+		// An outage after an inner commit keeps its type, and says so with a suppressed
+		// one
+		if (ex instanceof LockOutcomeUnknownException || (ex instanceof LockUnavailableException
+				&& Stream.of(ex.getSuppressed()).anyMatch(LockOutcomeUnknownException.class::isInstance))) {
 			return Outcome.UNKNOWN;
 		}
 		boolean nothing = ex instanceof RefusedException || ex instanceof StaleFencingTokenException

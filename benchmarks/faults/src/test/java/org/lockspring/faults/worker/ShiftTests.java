@@ -13,6 +13,14 @@ class ShiftTests {
 	private static final LockLostException LOST = new LockLostException("lost");
 
 	@Test
+	void outageIsUnknownOnlyIfItReportsAnEarlierCommit() {
+		Exception outage = new LockUnavailableException("down", null, true);
+		assertThat(Shift.outcome(outage, true)).isEqualTo(Outcome.FAILED);
+		outage.addSuppressed(new LockOutcomeUnknownException("committed", new IllegalStateException()));
+		assertThat(Shift.outcome(outage, true)).isEqualTo(Outcome.UNKNOWN);
+	}
+
+	@Test
 	void lostLockMeansThatNothingWasWritten() {
 		assertThat(Shift.outcome(LOST, true)).isEqualTo(Outcome.FAILED);
 		assertThat(Shift.outcome(LOST, false)).isEqualTo(Outcome.FAILED);
