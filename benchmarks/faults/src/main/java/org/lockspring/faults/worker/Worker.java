@@ -75,6 +75,7 @@ class Worker implements CommandLineRunner {
 	}
 
 	private Shift begin(Assignment assignment) {
+		this.workloads.forEach(Workload::reset);
 		return new Shift(this.name, assignment, this.context.getBean(assignment.locking(), Locking.class),
 				new HistoryFile(this.files.history(assignment.run(), this.name)));
 	}

@@ -39,6 +39,14 @@ public class Backlog implements Workload {
 		return 2;
 	}
 
+	/**
+	 * Otherwise, a worker that was behind would begin with keys that nobody else wants.
+	 */
+	@Override
+	public void reset() {
+		this.next.set(0);
+	}
+
 	@Override
 	public List<String> locks(int thread, Random random) {
 		return List.of((thread == 0) ? Once.EACH_SECOND : ITEM + this.next.get());

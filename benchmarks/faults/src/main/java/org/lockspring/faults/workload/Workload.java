@@ -22,6 +22,10 @@ public interface Workload {
 		return 1;
 	}
 
+	/** Forget the last run. None of its threads is still at work. */
+	default void reset() {
+	}
+
 	/**
 	 * Choose what to lock next.
 	 * @param thread the number of the thread
