@@ -34,6 +34,7 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataIntegrityViolationException;
 import org.springframework.dao.DuplicateKeyException;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -51,6 +52,8 @@ import org.springframework.jdbc.support.SQLExceptionTranslator;
 final class JdbcSession implements TransactionSession {
 
 	private static final SQLExceptionTranslator SPRING = new SQLExceptionSubclassTranslator();
+
+	private static final String CANCELLED = "57014";
 
 	private final DataSource dataSource;
 
@@ -315,6 +318,10 @@ final class JdbcSession implements TransactionSession {
 		}
 		DataAccessException usual = SPRING.translate(task, sql, ex);
 		String message = task + "; SQL [" + sql + "]; " + ex.getMessage();
+		if (error == SqlError.OTHER && CANCELLED.equals(ex.getSQLState())) {
+			// The Spring of Spring Boot 3.4 takes it for a broken connection
+			return new QueryTimeoutException(message, ex);
+		}
 		if (inTransaction && error == SqlError.CONFLICT) {
 			return new TransactionConflictException(message + ". " + TransactionConflict.REMEDY, ex);
 		}
