@@ -53,6 +53,11 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	}
 
 	@Override
+	public boolean isDisconnected() {
+		return !this.transaction.isConnected(false);
+	}
+
+	@Override
 	public boolean hasNoSuccessor() {
 		return this.transaction.hasNoSuccessor();
 	}

@@ -20,8 +20,8 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * The {@linkplain Mark marks} of one open transaction. Only {@link #exempt} and
- * {@link #hasNoSuccessor} may be called by other threads.
+ * The {@linkplain Mark marks} of one open transaction. Only its own thread adds marks,
+ * except for an {@linkplain #exempt exemption}.
  */
 final class MarkedTransaction implements TerminableTransaction {
 
@@ -121,7 +121,8 @@ final class MarkedTransaction implements TerminableTransaction {
 				: this.shown.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst();
 	}
 
-	private boolean isConnected(boolean ask) {
+	/** Return what the driver knows of the connection, or finds out if asked to. */
+	boolean isConnected(boolean ask) {
 		try {
 			return ask ? this.physical.isValid((int) MarkStatements.GRACE.toSeconds()) : !this.physical.isClosed();
 		}

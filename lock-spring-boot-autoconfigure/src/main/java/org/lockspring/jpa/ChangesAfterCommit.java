@@ -17,7 +17,6 @@ import org.lockspring.internal.transaction.TransactionCallbacks;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
-import org.springframework.transaction.support.ResourceHolderSynchronization;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -54,10 +53,7 @@ final class ChangesAfterCommit implements TransactionSynchronization {
 	@Override
 	public void afterCommit() {
 		// Comparing all entities is not worth it without a callback of the application
-		if (this.contexts.isEmpty() || TransactionSynchronizationManager.getSynchronizations()
-			.stream()
-			.allMatch((callback) -> callback instanceof ResourceHolderSynchronization<?, ?>
-					|| TransactionCallbacks.isOfTheLibrary(callback))) {
+		if (this.contexts.isEmpty() || !TransactionCallbacks.hasApplicationCallbacks()) {
 			return;
 		}
 		Report report = TransactionReports.of(Risk.CHANGE_AFTER_COMMIT, false, this.lease,

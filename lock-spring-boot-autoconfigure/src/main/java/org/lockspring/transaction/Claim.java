@@ -21,6 +21,7 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.internal.transaction.TerminableClaim;
+import org.lockspring.internal.transaction.TransactionCallbacks;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -248,8 +249,17 @@ final class Claim {
 		}
 		boolean marked = (other.equals(this.markedFor) || terminable.markReliance(this.claimant))
 				&& terminable.isMarkSeen();
-		return other.beginCommit(() -> terminable.repeat(marked),
-				() -> marked && lease.isConfirmed() && terminable.hasNoSuccessor());
+		// The mark ends with the commit, but the callbacks can still write after it
+		boolean markedThroughout = marked && !TransactionCallbacks.hasApplicationCallbacks();
+		if (other.beginCommit(() -> terminable.repeat(markedThroughout),
+				() -> marked && lease.isConfirmed() && terminable.hasNoSuccessor())) {
+			return true;
+		}
+		if (terminable.isDisconnected() && !lease.isSent() && !this.claimant.isConfirmed()) {
+			// A late claim would wait for the successor, which may wait for our rows
+			throw this.claimant.disconnected(false);
+		}
+		return false;
 	}
 
 	/**

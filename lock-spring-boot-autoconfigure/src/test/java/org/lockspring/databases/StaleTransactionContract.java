@@ -257,24 +257,29 @@ abstract class StaleTransactionContract extends TerminationContract {
 			switched.set(Thread.currentThread());
 			tenants.inNewTransaction(() -> this.sent.before("COMMIT", pause));
 		}));
+		String listened = newKey();
+		Holder third = stall(listened, (pause) -> withInnerCallback(listened, pause));
 		String trailing = newKey();
-		Holder second = stall(trailing,
-				(pause) -> this.stalled.methods()
-					.now(trailing,
-							() -> this.stalled.methods()
-								.inNewTransaction(() -> TransactionSynchronizationManager
-									.registerSynchronization(new TransactionSynchronization() {
-
-										@Override
-										public void afterCommit() {
-											writeInCallback(pause);
-										}
-
-									}))));
-		assertRefused(() -> deposit(routed), () -> deposit(trailing));
+		Holder second = stall(trailing, (pause) -> withInnerCallback(trailing, () -> writeInCallback(pause)));
+		assertRefused(() -> deposit(routed), () -> deposit(trailing), () -> deposit(listened));
+		third.commit();
 		first.commit();
 		second.commit();
 		assertThat(this.successor.balance(1)).isOne();
+	}
+
+	private void withInnerCallback(String key, Runnable callback) {
+		TransactionSynchronization listener = new TransactionSynchronization() {
+
+			@Override
+			public void afterCommit() {
+				callback.run();
+			}
+
+		};
+		Methods methods = this.stalled.methods();
+		methods.now(key, () -> methods
+			.inNewTransaction(() -> TransactionSynchronizationManager.registerSynchronization(listener)));
 	}
 
 	private void writeInCallback(Runnable beforeCommit) {

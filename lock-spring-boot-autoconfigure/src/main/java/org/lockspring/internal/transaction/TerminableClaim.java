@@ -30,4 +30,7 @@ public interface TerminableClaim extends OpenClaim {
 	/** Return whether the store confirms every lease for which it could be ended. */
 	boolean hasNoSuccessor();
 
+	/** Return whether a statement has found its connection ended. */
+	boolean isDisconnected();
+
 }

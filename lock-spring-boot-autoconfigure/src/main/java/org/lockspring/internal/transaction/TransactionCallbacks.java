@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.OrderComparator;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
+import org.springframework.transaction.support.ResourceHolderSynchronization;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -50,9 +51,12 @@ public final class TransactionCallbacks implements TransactionSynchronization, P
 		return Optional.of((known != null && !known.completed) ? known : search());
 	}
 
-	/** Return whether the library has registered a callback. */
-	public static boolean isOfTheLibrary(TransactionSynchronization callback) {
-		return callback.getClass().getPackage().equals(TransactionCallbacks.class.getPackage());
+	/** Return whether code of the application may run after the thread's transaction. */
+	public static boolean hasApplicationCallbacks() {
+		return !TransactionSynchronizationManager.getSynchronizations()
+			.stream()
+			.allMatch((callback) -> callback instanceof ResourceHolderSynchronization<?, ?>
+					|| callback.getClass().getPackage().equals(TransactionCallbacks.class.getPackage()));
 	}
 
 	/** Find or add the entry in the thread's list, which must be active. */
