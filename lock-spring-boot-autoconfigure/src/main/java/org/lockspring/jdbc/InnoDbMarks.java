@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.lockspring.sql.FenceClaim;
+import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 
@@ -30,8 +31,6 @@ import org.springframework.dao.QueryTimeoutException;
 final class InnoDbMarks implements MarkStatements {
 
 	static final String PREFIX = "#open:";
-
-	private static final int LOCK_WAIT_TIMEOUT = 1205;
 
 	private static final int KILL_DENIED = 1095;
 
@@ -56,23 +55,25 @@ final class InnoDbMarks implements MarkStatements {
 	@Override
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
 		FenceTable brief = table.withTimeout(GRACE);
-		return completes(() -> claim.accept(mark.shown() ? brief.with(parameters(mark)).withInsert(CLAIM) : brief));
+		return completes(table.session(),
+				() -> claim.accept(mark.shown() ? brief.with(parameters(mark)).withInsert(CLAIM) : brief));
 	}
 
 	@Override
 	public boolean rely(JdbcSession session, Mark mark) {
 		// A new row can wait for a gap lock
-		return completes(() -> session.withTimeout(GRACE).update(RELY, parameters(mark)));
+		return completes(session, () -> session.withTimeout(GRACE).update(RELY, parameters(mark)));
 	}
 
-	private static boolean completes(Runnable statements) {
+	private static boolean completes(JdbcSession session, Runnable statements) {
 		try {
 			statements.run();
 			return true;
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
-			if (ex.getCause() instanceof SQLException cause && cause.getErrorCode() == LOCK_WAIT_TIMEOUT) {
-				throw ex; // the server's own limit, which may have rolled everything back
+			if (ex.getCause() instanceof SQLException cause
+					&& session.dialect().hasRolledBack(session, SqlError.BLOCKED, cause.getErrorCode())) {
+				throw ex;
 			}
 			return false;
 		}
@@ -118,8 +119,7 @@ final class InnoDbMarks implements MarkStatements {
 				return false;
 			}
 			List<OpenMark> marks = find(session, "% " + older.transaction() + "%");
-			// A younger transaction returns its connection without a look at the gate
-			if (marks.stream().noneMatch((mark) -> mark.of().equals(older) && mark.afterGrace())
+			if (marks.stream().noneMatch((mark) -> mark.of().equals(older))
 					|| marks.stream().anyMatch((mark) -> mark.reliedOn() == older.transaction())) {
 				return false;
 			}
@@ -183,15 +183,16 @@ final class InnoDbMarks implements MarkStatements {
 		return result.get(0).text(0).equals("1");
 	}
 
-	private record OpenMark(Older of, int reliedOn, boolean afterGrace) {
+	private record OpenMark(Older of, int reliedOn) {
 
 		private static final Pattern FORMAT = Pattern.compile(PREFIX + "(\\d{1,18}):\\d+ \\S+ (\\d{1,9}) (\\d{1,9})");
 
 		static Stream<OpenMark> parse(SqlRow row) {
 			Matcher mark = FORMAT.matcher(row.text(0) + " " + row.text(1));
-			return mark.matches() ? Stream.of(new OpenMark(
-					new Older(Long.parseLong(mark.group(1)), Integer.parseInt(mark.group(2)), row.number(2)),
-					Integer.parseInt(mark.group(3)), row.number(4) == 1)) : Stream.empty();
+			return mark.matches()
+					? Stream.of(new OpenMark(new Older(Long.parseLong(mark.group(1)), Integer.parseInt(mark.group(2)),
+							row.number(2), row.number(4) == 0), Integer.parseInt(mark.group(3))))
+					: Stream.empty();
 		}
 
 	}

@@ -159,20 +159,20 @@ final class JdbcClaims {
 	}
 
 	/**
-	 * Return the poll of one caller, whose first round also tries to end the blockage.
+	 * Return the poll of one caller, which also tries to end the blockage.
 	 */
 	private BooleanSupplier isBlocked(FenceClaim claim, @Nullable Claimant claimant) {
-		AtomicBoolean polled = new AtomicBoolean();
+		AtomicBoolean undecided = new AtomicBoolean(true);
 		return () -> this.autoCommit.call((session) -> {
 			FenceTable found = table(session);
 			if (isForeign(session) || !found.isBlocked(claim)) {
 				return false;
 			}
 			StaleTransactions ending = this.stale;
-			if (ending == null || claimant == null || polled.getAndSet(true)) {
+			if (ending == null || claimant == null || !undecided.get()) {
 				return true;
 			}
-			ending.endBlockage(found, claim, claimant);
+			undecided.set(ending.endBlockage(found, claim, claimant));
 			return found.isBlocked(claim);
 		});
 	}

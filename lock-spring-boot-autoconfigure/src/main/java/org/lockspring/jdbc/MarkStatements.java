@@ -67,8 +67,13 @@ interface MarkStatements {
 	/** Return the grant with which the user can end the sessions of other users. */
 	String grantForOtherUsers(JdbcSession session);
 
-	/** A marked transaction, and the server's id of its connection. */
-	record Older(long session, int transaction, long token) {
+	/**
+	 * A marked transaction.
+	 *
+	 * @param session the server's id of its connection
+	 * @param young whether it may still return its connection without passing its gate
+	 */
+	record Older(long session, int transaction, long token, boolean young) {
 	}
 
 }

@@ -117,7 +117,7 @@ final class PostgreSqlMarks implements MarkStatements {
 	@Override
 	public List<Older> findOlder(JdbcSession session, FenceClaim claim) {
 		return queryWithoutAbort(session, FIND, parameters(Mark.blank(claim))).stream()
-			.map((row) -> new Older(row.number(0), (int) row.number(1), row.number(2)))
+			.map((row) -> new Older(row.number(0), (int) row.number(1), row.number(2), false))
 			.filter((found) -> found.token() < claim.token().value())
 			.toList();
 	}

@@ -108,9 +108,14 @@ final class StaleTransactions {
 			.ifPresentOrElse((succession) -> succession.claim(ordinary, timeout), () -> ordinary.accept(table));
 	}
 
-	/** End what blocks a key whose earlier claim has timed out. Needs auto-commit. */
-	void endBlockage(FenceTable table, FenceClaim claim, Claimant claimant) {
-		outsideOfTransaction(table, claim, claimant).ifPresent(Succession::endOlder);
+	/**
+	 * End what blocks a key whose earlier claim has timed out. Needs auto-commit.
+	 * @return whether another attempt may end what this one had to spare
+	 */
+	boolean endBlockage(FenceTable table, FenceClaim claim, Claimant claimant) {
+		return outsideOfTransaction(table, claim, claimant).map(Succession::endOlder)
+			.filter(Succession.Search.UNDECIDED::equals)
+			.isPresent();
 	}
 
 	/** A sender's token proves no lease, so any client could end a valid holder. */
@@ -129,7 +134,7 @@ final class StaleTransactions {
 	String remedy() {
 		return this.rights.recentDenial()
 			.map((denied) -> "The library may not end it (" + denied.evidence() + "): " + denied.remedy())
-			.orElse("The library could not establish that it is an older holder's, and safe to end. End it in the database");
+			.orElse("The library could not establish that it is an older holder's, and safe to end. If it stays, end it in the database");
 	}
 
 	/** Return whether the database user may end connections. Asks the database. */

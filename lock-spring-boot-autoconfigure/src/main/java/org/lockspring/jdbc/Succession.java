@@ -38,7 +38,7 @@ final class Succession {
 	private final @Nullable MarkedTransaction own;
 
 	/** Their marks stay until the rollback has finished. */
-	private final Set<MarkStatements.Older> ended = new HashSet<>();
+	private final Set<Integer> ended = new HashSet<>();
 
 	private final SecondConnections second;
 
@@ -123,9 +123,10 @@ final class Succession {
 	private boolean terminate(JdbcSession session, List<MarkStatements.Older> older) {
 		int before = this.ended.size();
 		for (MarkStatements.Older stale : older) {
-			if (!this.ended.contains(stale) && (this.own == null || !this.own.needs(stale.transaction()))
+			if (!stale.young() && !this.ended.contains(stale.transaction())
+					&& (this.own == null || !this.own.needs(stale.transaction()))
 					&& this.statements.terminate(session, stale)) {
-				this.ended.add(stale);
+				this.ended.add(stale.transaction());
 				this.rights.noteSuccess();
 				logger.warn(("The holder of lock %s (token %s) has ended the database connection %d, whose transaction "
 						+ "was still open under the older token %d. Its process has probably stalled")

@@ -198,8 +198,12 @@ abstract class StaleTransactionContract extends TerminationContract {
 			return null;
 		}));
 		assertRefused(() -> deposit(lost));
-		task.commit();
-		this.callers.complete(() -> deposit(lost));
+		// A caller of the blocked key searches again while it waits
+		this.callers.complete(() -> {
+			this.sent.before((this.engine == Engine.POSTGRESQL) ? "pg_terminate_backend" : "RELEASE_LOCK",
+					() -> this.sent.before("SKIP LOCKED", task::commit));
+			this.successor.methods().waitingWithTimeout(lost, () -> this.successor.increment(1));
+		});
 		holder.resumeAndFailWith(LockOutcomeUnknownException.class);
 		assertThat(Stream.of(1, 2).map(this.successor::balance)).containsOnly(1);
 	}
