@@ -42,6 +42,7 @@ import org.lockspring.transaction.TransactionFence;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -262,9 +263,9 @@ abstract class StaleTransactionContract extends TerminationContract {
 			tenants.inNewTransaction(() -> this.sent.before("COMMIT", pause));
 		}));
 		String listened = newKey();
-		Holder third = stall(listened, (pause) -> withInnerCallback(listened, pause));
+		Holder third = stall(listened, (pause) -> withInnerCallback(listened, true, pause));
 		String trailing = newKey();
-		Holder second = stall(trailing, (pause) -> withInnerCallback(trailing, () -> writeInCallback(pause)));
+		Holder second = stall(trailing, (pause) -> withInnerCallback(trailing, false, () -> writeInCallback(pause)));
 		assertRefused(() -> deposit(routed), () -> deposit(trailing), () -> deposit(listened));
 		third.commit();
 		first.commit();
@@ -272,18 +273,22 @@ abstract class StaleTransactionContract extends TerminationContract {
 		assertThat(this.successor.balance(1)).isOne();
 	}
 
-	private void withInnerCallback(String key, Runnable callback) {
+	private void withInnerCallback(String key, boolean commits, Runnable callback) {
 		TransactionSynchronization listener = new TransactionSynchronization() {
 
 			@Override
-			public void afterCommit() {
+			public void afterCompletion(int status) {
 				callback.run();
 			}
 
 		};
 		Methods methods = this.stalled.methods();
-		methods.now(key, () -> methods
-			.inNewTransaction(() -> TransactionSynchronizationManager.registerSynchronization(listener)));
+		methods.now(key, () -> methods.inNewTransaction(() -> {
+			TransactionSynchronizationManager.registerSynchronization(listener);
+			if (!commits) {
+				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+			}
+		}));
 	}
 
 	private void writeInCallback(Runnable beforeCommit) {

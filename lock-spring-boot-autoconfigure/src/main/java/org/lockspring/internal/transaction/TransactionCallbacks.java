@@ -25,6 +25,9 @@ public final class TransactionCallbacks implements TransactionSynchronization, P
 	/** A longer list is no longer searched for adjacent callbacks. */
 	private static final int MAX_SEARCHED = 32;
 
+	/** It only closes its session, like a {@link ResourceHolderSynchronization}. */
+	private static final String MYBATIS_SESSION = "org.mybatis.spring.SqlSessionUtils$SqlSessionSynchronization";
+
 	/** The result of the last search, until its list is suspended or has completed. */
 	private static final ThreadLocal<@Nullable TransactionCallbacks> found = new ThreadLocal<>();
 
@@ -56,6 +59,7 @@ public final class TransactionCallbacks implements TransactionSynchronization, P
 		return !TransactionSynchronizationManager.getSynchronizations()
 			.stream()
 			.allMatch((callback) -> callback instanceof ResourceHolderSynchronization<?, ?>
+					|| callback.getClass().getName().equals(MYBATIS_SESSION)
 					|| callback.getClass().getPackage().equals(TransactionCallbacks.class.getPackage()));
 	}
 
