@@ -123,7 +123,7 @@ class BlockedKeyTests {
 				.noneMatch(
 						(sql) -> sql.matches("(?s)(INSERT INTO|UPDATE) lock_fence.*") && !sql.contains("lock_timeout"));
 			String log = output.getAll().substring(logged);
-			assertThat(log).doesNotContain("\tat ");
+			assertThat(log).doesNotContain("could not be fenced", "could not be claimed");
 			for (String key : keys) {
 				assertThat(log.lines().filter((line) -> line.contains("WARN") && line.contains(key))).singleElement()
 					.asString()
