@@ -36,6 +36,19 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 		generate(random)
 			.limit(Math.max(0, Repetitions.count("laws.programs", programs / 4, programs) - selected.size()))
 			.forEach(selected::add);
+		return assertAllHold(seed, selected);
+	}
+
+	/**
+	 * Check only random programs, if they are too slow to cover every pair.
+	 * @return the number of programs with each verdict
+	 */
+	Map<String, Integer> assertLawsHoldInSample(long seed, int programs) {
+		return assertAllHold(seed, generate(new Random(seed)).limit(programs).toList());
+	}
+
+	private Map<String, Integer> assertAllHold(long seed, List<Program<S>> selected) {
+		long pairs = selected.stream().flatMap((program) -> program.pairs().stream()).distinct().count();
 		Map<String, Integer> counts = new TreeMap<>();
 		Set<String> violations = new TreeSet<>();
 		int shrinks = Integer.getInteger("laws.shrinks", 5);
@@ -54,7 +67,7 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 			}
 		}
 		String report = "Laws: %s, seed %d, %d of %d programs, %d pairs: %s".formatted(this.family, seed,
-				counts.values().stream().mapToInt(Integer::intValue).sum(), selected.size(), pairs.size(), counts);
+				counts.values().stream().mapToInt(Integer::intValue).sum(), selected.size(), pairs, counts);
 		System.out.println(report);
 		assertThat(violations).withFailMessage(() -> report + "\n" + String.join("\n", violations)).isEmpty();
 		return counts;

@@ -1,0 +1,49 @@
+package org.lockspring.laws;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.lockspring.testing.Repetitions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** The three laws when a successor ends the transactions of a stalled holder. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class TakeoverContract {
+
+	private final TakeoverPrograms programs;
+
+	private final long seed;
+
+	/** Each database has its own seed, because it runs few programs. */
+	TakeoverContract(Database database, int seedOffset) {
+		this.programs = new TakeoverPrograms(database);
+		this.seed = Repetitions.seed("laws.seed", 1) + seedOffset;
+	}
+
+	@AfterAll
+	void close() {
+		this.programs.close();
+	}
+
+	@Test
+	void generatedTakeoversKeepTheLaws() {
+		assertThat(new ProgramSearch<>(this.programs)
+			.assertLawsHoldInSample(this.seed, Repetitions.count("laws.takeovers", 6, 60))
+			.keySet()).anyMatch((verdict) -> verdict.startsWith("ended"));
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			LATER_CALL REQUIRED AT_READ: [ STALL WRITE ] | ended, nothing committed
+			JPA LATER_CALL REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, outcome unknown
+			REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_THREAD ] | ended, outcome unknown
+			ONCE OUTER AT_END: [ WRITE STALL ] | ended, outcome unknown
+			""")
+	void aShrunkProgramKeepsTheLaws(String program, String verdict) {
+		assertThat(this.programs.check(program)).isEqualTo(Verdict.holds(verdict));
+	}
+
+}

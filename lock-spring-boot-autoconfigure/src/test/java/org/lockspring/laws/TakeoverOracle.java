@@ -1,0 +1,79 @@
+package org.lockspring.laws;
+
+import java.util.List;
+
+import org.lockspring.LockLostException;
+import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.SenderLockException;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.laws.Journal.Entry;
+import org.lockspring.laws.Takeover.Step;
+
+/**
+ * Compares three runs of a {@link Takeover} program.
+ *
+ * @param stalled the run that the successor interrupts
+ * @param undisturbed a run that keeps its lock
+ * @param reference a run without a lock
+ */
+record TakeoverOracle(Program<Step> program, TakeoverSuccessor successor, TakeoverRun stalled, TakeoverRun undisturbed,
+		TakeoverRun reference) {
+
+	Verdict verdict() {
+		if (this.stalled.leftTrace || this.undisturbed.leftTrace) {
+			return violates("no trace");
+		}
+		if (!isTransparent(this.undisturbed)) {
+			return violates("transparency");
+		}
+		if (!this.successor.hasStarted()) {
+			return isTransparent(this.stalled) ? Verdict.holds("transparent") : violates("transparency");
+		}
+		boolean committed = this.successor.read != null && this.successor.failure == null;
+		if (!this.stalled.journals.equals(committed
+				? this.successor.read.stream().map((read) -> read + TakeoverSuccessor.DIGIT).toList() : written())) {
+			return violates("serial order");
+		}
+		Verdict outcome = outcome();
+		if (outcome.violated()) {
+			return outcome;
+		}
+		if (!committed) {
+			return this.successor.meetsTrailingWrites ? Verdict.holds("limit: a callback's writes block the successor")
+					: violates("progress");
+		}
+		return Verdict.holds((this.stalled.stalledInTransaction ? "ended, " : "overtaken, ") + outcome.label());
+	}
+
+	private boolean isTransparent(TakeoverRun run) {
+		return run.outcome().equals(this.reference.outcome()) && run.journals.equals(this.reference.journals);
+	}
+
+	private Verdict outcome() {
+		RuntimeException failure = this.stalled.failure;
+		if (failure instanceof LockOutcomeUnknownException) {
+			return Verdict.holds("outcome unknown");
+		}
+		if (failure instanceof LockLostException || failure instanceof StaleFencingTokenException
+				|| (failure instanceof SenderLockException && this.program.has(Entry.SENDER))) {
+			return String.join("", written()).isEmpty() ? Verdict.holds("nothing committed")
+					: violates("honest outcome");
+		}
+		if (failure == null) {
+			return (written().equals(this.reference.journals) || !this.stalled.ignored.isEmpty())
+					? Verdict.holds("returned") : violates("honest outcome");
+		}
+		return (failure instanceof ArithmeticException) ? Verdict.holds("own exception")
+				: violates("exception type, with " + this.stalled.outcome());
+	}
+
+	private List<String> written() {
+		return this.stalled.journals.stream().map((journal) -> journal.replace(TakeoverSuccessor.DIGIT, "")).toList();
+	}
+
+	private Verdict violates(String law) {
+		return Verdict.violates(law, "holder: %s; successor: %s; undisturbed: %s; without the lock: %s"
+			.formatted(this.stalled, this.successor, this.undisturbed, this.reference));
+	}
+
+}
