@@ -1,9 +1,11 @@
 package org.lockspring.laws;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.SenderLockException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.laws.Journal.Entry;
@@ -30,19 +32,37 @@ record TakeoverOracle(Program<Step> program, TakeoverSuccessor successor, Takeov
 			return isTransparent(this.stalled) ? Verdict.holds("transparent") : violates("transparency");
 		}
 		boolean committed = this.successor.read != null && this.successor.failure == null;
-		if (!this.stalled.journals.equals(committed
-				? this.successor.read.stream().map((read) -> read + TakeoverSuccessor.DIGIT).toList() : written())) {
-			return violates("serial order");
+		List<Integer> disordered = disordered(committed);
+		if (!disordered.isEmpty()) {
+			return (this.stalled.hasUnfencedCallback && disordered.equals(List.of(TakeoverRun.CALLBACK)))
+					? Verdict.holds("limit: a callback's write is unfenced") : violates("serial order");
 		}
 		Verdict outcome = outcome();
 		if (outcome.violated()) {
 			return outcome;
 		}
 		if (!committed) {
-			return this.successor.meetsTrailingWrites ? Verdict.holds("limit: a callback's writes block the successor")
-					: violates("progress");
+			return refusal();
 		}
 		return Verdict.holds((this.stalled.stalledInTransaction ? "ended, " : "overtaken, ") + outcome.label());
+	}
+
+	/** Return the journals that the holder has changed after the successor's read. */
+	private List<Integer> disordered(boolean committed) {
+		List<String> expected = committed
+				? this.successor.read.stream().map((read) -> read + TakeoverSuccessor.DIGIT).toList() : written();
+		return IntStream.rangeClosed(1, expected.size())
+			.filter((id) -> !this.stalled.journals.get(id - 1).equals(expected.get(id - 1)))
+			.boxed()
+			.toList();
+	}
+
+	private Verdict refusal() {
+		if (this.program.has(Entry.SENDER) && this.successor.failure instanceof LockUnavailableException) {
+			return Verdict.holds("limit: a receiver is not ended");
+		}
+		return (this.successor.meetsTrailingWrites && this.successor.failure != null)
+				? Verdict.holds("limit: a callback's writes block the successor") : violates("progress");
 	}
 
 	private boolean isTransparent(TakeoverRun run) {

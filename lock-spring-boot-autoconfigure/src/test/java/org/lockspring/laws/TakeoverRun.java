@@ -39,7 +39,7 @@ import org.springframework.web.context.request.ServletWebRequest;
 final class TakeoverRun implements TransactionExecutionListener {
 
 	/** The journal of each kind of transaction. */
-	private static final int MAIN = 1, INNER = 2, MIDDLE = 3, THREAD = 4, FORKED = 5, CALLBACK = 6;
+	static final int MAIN = 1, INNER = 2, MIDDLE = 3, THREAD = 4, FORKED = 5, CALLBACK = 6;
 
 	RuntimeException failure;
 
@@ -50,6 +50,9 @@ final class TakeoverRun implements TransactionExecutionListener {
 	boolean leftTrace;
 
 	volatile boolean stalledInTransaction;
+
+	/** Whether a callback has run under the earlier lock, and under no open claim. */
+	boolean hasUnfencedCallback;
 
 	private final Program<Step> program;
 
@@ -187,7 +190,10 @@ final class TakeoverRun implements TransactionExecutionListener {
 			});
 			case WRITE_THREAD -> join(onThread(() -> append(THREAD, letter)));
 			case FORK -> fork(letter);
-			case WRITE_CALLBACK -> inCallback(() -> lockAgain(() -> append(CALLBACK, letter)));
+			case WRITE_CALLBACK -> {
+				this.hasUnfencedCallback |= this.open.isEmpty();
+				inCallback(() -> lockAgain(() -> append(CALLBACK, letter)));
+			}
 			case CATCH -> this.catches = true;
 			case THROW -> throw new ArithmeticException("thrown by the program");
 			case STALL -> {
