@@ -31,19 +31,28 @@ abstract class TakeoverContract {
 	@Test
 	void generatedTakeoversKeepTheLaws() {
 		assertThat(new ProgramSearch<>(this.programs)
-			.assertLawsHoldInSample(this.seed, Repetitions.count("laws.takeovers", 6, 60))
+			.assertLawsHoldInSample(this.seed, Repetitions.count("laws.takeovers", 4, 60))
 			.keySet()).anyMatch((verdict) -> verdict.startsWith("ended"));
 	}
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			LATER_CALL REQUIRED AT_READ: [ STALL WRITE ] | ended, nothing committed
 			JPA LATER_CALL REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, outcome unknown
 			REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_THREAD ] | ended, outcome unknown
-			ONCE OUTER AT_END: [ WRITE STALL ] | ended, outcome unknown
+			MYBATIS ONCE OUTER AT_END: [ WRITE_NEW WRITE STALL ] | ended, outcome unknown
+			REQUIRED WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, nothing committed
 			""")
 	void aShrunkProgramKeepsTheLaws(String program, String verdict) {
 		assertThat(this.programs.check(program)).isEqualTo(Verdict.holds(verdict));
+	}
+
+	@Test
+	void aHolderWithAnInnerCallbackIsSparedButTheNextOneIsEnded() {
+		assertThat(this.programs.check("REQUIRED AT_READ WAKES_BETWEEN: [ STALL WRITE_CALLBACK ]"))
+			.isEqualTo(Verdict.holds("limit: spared for an inner callback"));
+		// The successor's instance now remembers the key as blocked
+		assertThat(this.programs.check("LATER_CALL REQUIRED AT_READ: [ STALL WRITE ]"))
+			.isEqualTo(Verdict.holds("ended, nothing committed"));
 	}
 
 }

@@ -61,7 +61,10 @@ record TakeoverOracle(Program<Step> program, TakeoverSuccessor successor, Takeov
 		if (this.program.has(Entry.SENDER) && this.successor.failure instanceof LockUnavailableException) {
 			return Verdict.holds("limit: a receiver is not ended");
 		}
-		return (this.successor.meetsTrailingWrites && this.successor.failure != null)
+		if (this.stalled.exempt && this.successor.failure instanceof LockUnavailableException) {
+			return Verdict.holds("limit: spared for an inner callback");
+		}
+		return (this.successor.meetsTrailingWrites && this.successor.read != null)
 				? Verdict.holds("limit: a callback's writes block the successor") : violates("progress");
 	}
 

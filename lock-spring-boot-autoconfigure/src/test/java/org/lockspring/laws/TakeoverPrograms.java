@@ -11,7 +11,6 @@ import javax.sql.DataSource;
 
 import org.lockspring.laws.Journal.Backend;
 import org.lockspring.laws.Journal.Setup;
-import org.lockspring.laws.Takeover.Key;
 import org.lockspring.laws.Takeover.Step;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -70,7 +69,7 @@ final class TakeoverPrograms implements ProgramFamily<Step> {
 	private static TakeoverRun runLocked(Program<Step> program, JournalInstance holder, JournalRival rival,
 			TakeoverSuccessor successor) {
 		try (JournalEntry entry = new JournalEntry(Takeover.frame(program), holder)) {
-			if (program.has(Key.NEW_KEY)) {
+			if (program.has(Takeover.Key.NEW_KEY)) {
 				execute(rival, "DELETE FROM lock_fence");
 			}
 			return new TakeoverRun(program, holder, entry, successor).run(rival);

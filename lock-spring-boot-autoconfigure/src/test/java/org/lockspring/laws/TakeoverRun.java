@@ -54,6 +54,9 @@ final class TakeoverRun implements TransactionExecutionListener {
 	/** Whether a callback has run under the earlier lock, and under no open claim. */
 	boolean hasUnfencedCallback;
 
+	/** Whether a transaction with a callback has relied on another before the stall. */
+	volatile boolean exempt;
+
 	private final Program<Step> program;
 
 	private final JournalInstance instance;
@@ -71,6 +74,8 @@ final class TakeoverRun implements TransactionExecutionListener {
 	private final AtomicBoolean stalls = new AtomicBoolean();
 
 	private boolean catches;
+
+	private boolean hasInnerCallback;
 
 	private Runnable joinFork = () -> {
 	};
@@ -192,6 +197,7 @@ final class TakeoverRun implements TransactionExecutionListener {
 			case FORK -> fork(letter);
 			case WRITE_CALLBACK -> {
 				this.hasUnfencedCallback |= this.open.isEmpty();
+				this.hasInnerCallback |= !this.open.isEmpty();
 				inCallback(() -> lockAgain(() -> append(CALLBACK, letter)));
 			}
 			case CATCH -> this.catches = true;
@@ -288,6 +294,7 @@ final class TakeoverRun implements TransactionExecutionListener {
 
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
+		this.exempt |= this.hasInnerCallback && this.successor != null && !this.successor.hasStarted();
 		reach(Moment.AT_END);
 		this.open.remove(transaction);
 	}
