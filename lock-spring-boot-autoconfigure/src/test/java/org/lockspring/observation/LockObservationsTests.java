@@ -50,6 +50,7 @@ import org.lockspring.core.OnUnavailable;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.TerminationObserver;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.LongTtl;
@@ -360,6 +361,10 @@ class LockObservationsTests {
 		lostAndStaleLeasesAreNotReleased();
 		renewalsAndHandOversAreCounted();
 		this.locks.execute(CORRECT, LockLease::isValid);
+		this.locks.execute(CORRECT, (lease) -> {
+			((TerminationObserver) lease).endedStaleTransaction();
+			return null;
+		});
 		String page = page();
 		Set<String> documented = names(page, "(?m)^\\| `(lock\\.[a-z.]+)`");
 		assertThat(documented).isEqualTo(this.meters.getMeters()
