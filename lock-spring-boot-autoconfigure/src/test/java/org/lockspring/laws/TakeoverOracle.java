@@ -1,5 +1,6 @@
 package org.lockspring.laws;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -85,6 +86,11 @@ record TakeoverOracle(Program<Step> program, TakeoverSuccessor successor, Takeov
 		if (failure == null) {
 			return (written().equals(this.reference.journals) || !this.stalled.ignored.isEmpty())
 					? Verdict.holds("returned") : violates("honest outcome");
+		}
+		// Nobody ends a callback, so its own write can meet the successor's
+		if (Takeover.joinsCompleted(this.program) && failure.getCause() instanceof SQLException error
+				&& "40001".equals(error.getSQLState()) && String.join("", written()).isEmpty()) {
+			return Verdict.holds("conflict, nothing committed");
 		}
 		return (failure instanceof ArithmeticException) ? Verdict.holds("own exception")
 				: violates("exception type, with " + this.stalled.outcome());
