@@ -136,8 +136,7 @@ final class InnoDbMarks implements MarkStatements {
 		Map<String, Object> parameters = SqlKey.range(PREFIX);
 		parameters.putAll(Map.of("pattern", pattern, "seconds", GRACE.toSeconds()));
 		Function<SqlRow, List<String>> version = (row) -> List.of(row.text(0), row.text(1), row.text(3));
-		// In the other order, a committed mark that is replaced in between would seem
-		// open
+		// In the other order, a mark that is replaced in between would seem open
 		Set<List<String>> committed = session.queryAt(Connection.TRANSACTION_READ_COMMITTED, FIND, parameters)
 			.stream()
 			.map(version)

@@ -283,8 +283,8 @@ final class Claim {
 			return true;
 		}
 		catch (StaleFencingTokenException | LockUnavailableException ex) {
-			return false; // the writes need their own claim, whose failure rolls them
-							// back
+			// The writes need their own claim, whose failure rolls them back
+			return false;
 		}
 	}
 
