@@ -10,6 +10,8 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLostException;
+import org.lockspring.internal.transaction.OwnCallback;
+
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -19,7 +21,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * them longer than the critical section, so the next one in the same transaction finds
  * them here.
  */
-final class HeldRows implements TransactionSynchronization {
+final class HeldRows implements OwnCallback {
 
 	private final LockRows rows;
 

@@ -25,6 +25,7 @@ import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.DeniableWork;
+import org.lockspring.internal.transaction.OwnCallback;
 import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.jdbc.NotLockedException.Kind;
 import org.lockspring.sql.Housekeeping;
@@ -37,7 +38,6 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.Ordered;
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -294,7 +294,7 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	}
 
 	/** One transaction that does the work. */
-	private final class Attempt implements TransactionSynchronization, Ordered {
+	private final class Attempt implements OwnCallback, Ordered {
 
 		private final LockRun run;
 

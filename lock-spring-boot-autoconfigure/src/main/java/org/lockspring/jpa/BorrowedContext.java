@@ -12,8 +12,9 @@ import org.hibernate.FlushMode;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.CallerContext;
+import org.lockspring.internal.transaction.OwnCallback;
+
 import org.springframework.orm.jpa.EntityManagerHolder;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
@@ -25,7 +26,7 @@ import org.springframework.util.ClassUtils;
  * Whatever is not known to be a read counts as a write, because a lost change is worse
  * than an early one.
  */
-final class BorrowedContext extends EntityManagerHolder implements CallerContext.Scope, TransactionSynchronization {
+final class BorrowedContext extends EntityManagerHolder implements CallerContext.Scope, OwnCallback {
 
 	private static final Log logger = LogFactory.getLog(BorrowedContext.class);
 

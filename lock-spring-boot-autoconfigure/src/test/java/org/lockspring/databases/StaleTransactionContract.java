@@ -41,6 +41,7 @@ import org.lockspring.leader.LeaderElection;
 import org.lockspring.transaction.TransactionFence;
 
 import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -120,6 +121,35 @@ abstract class StaleTransactionContract extends TerminationContract {
 			instance.inTransaction(work);
 			return true;
 		})).isPresent();
+	}
+
+	@Test
+	void callbacksOfSpringAndTheLibraryDoNotSpareAHolder() {
+		Methods methods = this.stalled.methods();
+		JdbcTemplate otherSource = new JdbcTemplate(this.database);
+		List<BiConsumer<String, Runnable>> innerTransactions = List.of(
+				(key, work) -> methods.waitingForBoth(key, newKey(), () -> methods.inNewTransaction(work)),
+				(key, work) -> methods.now(key, () -> methods.inNewTransaction(() -> methods.once(newKey(), work))),
+				(key, work) -> methods.now(key, () -> methods.inNewTransaction(() -> {
+					otherSource.queryForList("SELECT 1");
+					work.run();
+				})));
+		Map<String, Holder> holders = new LinkedHashMap<>();
+		for (BiConsumer<String, Runnable> call : innerTransactions) {
+			String key = newKey();
+			holders.put(key, stall(key, (pause) -> call.accept(key, () -> this.sent.before("COMMIT", pause))));
+		}
+		assertEnded(holders);
+	}
+
+	/** Take each key over from a holder that has committed, or begun to. */
+	private void assertEnded(Map<String, Holder> holders) {
+		List<Caller> successors = holders.keySet()
+			.stream()
+			.map((key) -> this.callers.start(() -> this.successor.methods().now(key, Methods.NOTHING)))
+			.toList();
+		assertThat(successors).allSatisfy(Caller::assertSucceeds);
+		holders.values().forEach((holder) -> holder.resumeAndFailWith(LockOutcomeUnknownException.class));
 	}
 
 	@Test

@@ -17,6 +17,7 @@ import org.lockspring.LockMode;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.OwnCallback;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.sql.LockTables;
 
@@ -31,7 +32,6 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.DefaultTransactionStatus;
-import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -185,7 +185,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 	}
 
 	/** A proxy with a read-only data source ignores Spring's own reset. */
-	private record ReadOnlyReset(Connection connection) implements TransactionSynchronization, PriorityOrdered {
+	private record ReadOnlyReset(Connection connection) implements OwnCallback, PriorityOrdered {
 
 		@Override
 		public int getOrder() {

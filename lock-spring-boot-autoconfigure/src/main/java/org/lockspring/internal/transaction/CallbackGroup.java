@@ -12,7 +12,7 @@ import org.springframework.transaction.support.TransactionSynchronizationUtils;
  * Callbacks that Spring would call one after the other, as one synchronization. They take
  * part only in the completion, and not in a suspension, a savepoint or a flush.
  */
-class CallbackGroup implements TransactionSynchronization {
+class CallbackGroup implements OwnCallback {
 
 	private final List<TransactionSynchronization> callbacks = new ArrayList<>(2);
 

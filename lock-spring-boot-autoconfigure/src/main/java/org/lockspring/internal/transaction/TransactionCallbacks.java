@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
@@ -20,13 +21,15 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * whenever it is read, also for every savepoint and suspension. To keep the cost of a
  * lock constant, locks find their state here, and adjacent callbacks share one entry.
  */
-public final class TransactionCallbacks implements TransactionSynchronization, PriorityOrdered {
+public final class TransactionCallbacks implements OwnCallback, PriorityOrdered {
 
 	/** A longer list is no longer searched for adjacent callbacks. */
 	private static final int MAX_SEARCHED = 32;
 
-	/** It only closes its session, like a {@link ResourceHolderSynchronization}. */
-	private static final String MYBATIS_SESSION = "org.mybatis.spring.SqlSessionUtils$SqlSessionSynchronization";
+	/** They only close a resource, like a {@link ResourceHolderSynchronization}. */
+	private static final Set<String> CLOSING = Set.of(
+			"org.springframework.jdbc.datasource.DataSourceUtils$ConnectionSynchronization",
+			"org.mybatis.spring.SqlSessionUtils$SqlSessionSynchronization");
 
 	/** The result of the last search, until its list is suspended or has completed. */
 	private static final ThreadLocal<@Nullable TransactionCallbacks> found = new ThreadLocal<>();
@@ -59,8 +62,7 @@ public final class TransactionCallbacks implements TransactionSynchronization, P
 		return !TransactionSynchronizationManager.getSynchronizations()
 			.stream()
 			.allMatch((callback) -> callback instanceof ResourceHolderSynchronization<?, ?>
-					|| callback.getClass().getName().equals(MYBATIS_SESSION)
-					|| callback.getClass().getPackage().equals(TransactionCallbacks.class.getPackage()));
+					|| callback instanceof OwnCallback || CLOSING.contains(callback.getClass().getName()));
 	}
 
 	/** Find or add the entry in the thread's list, which must be active. */

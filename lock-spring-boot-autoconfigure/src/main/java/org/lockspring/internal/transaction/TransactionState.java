@@ -28,7 +28,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * The transaction fence passes on the events of each manager. The transaction of a
  * manager without that listener counts as open for as long as Spring says so.
  */
-public final class TransactionState implements TransactionSynchronization, PriorityOrdered {
+public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	private static final ThreadLocal<@Nullable TransactionState> innermost = new ThreadLocal<>();
 
