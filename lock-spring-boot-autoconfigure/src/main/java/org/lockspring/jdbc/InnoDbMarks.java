@@ -65,6 +65,16 @@ final class InnoDbMarks implements MarkStatements {
 		return completes(session, () -> session.withTimeout(GRACE).update(RELY, parameters(mark)));
 	}
 
+	@Override
+	public boolean exempt(JdbcSession session, Mark mark) {
+		return rely(session, mark);
+	}
+
+	@Override
+	public void liftExemption(JdbcSession session, Mark mark) {
+		session.update(RELY, parameters(new Mark(mark.claim(), false, mark.transaction(), Mark.NONE, mark.slot())));
+	}
+
 	private static boolean completes(JdbcSession session, Runnable statements) {
 		try {
 			statements.run();

@@ -37,6 +37,14 @@ interface MarkStatements {
 	boolean rely(JdbcSession session, Mark mark);
 
 	/**
+	 * As {@link #rely}, for a transaction that relies on itself. It must call
+	 * {@link #liftExemption} before it ends, and before it calls this method again.
+	 */
+	boolean exempt(JdbcSession session, Mark mark);
+
+	void liftExemption(JdbcSession session, Mark mark);
+
+	/**
 	 * Wait for a successor that has closed a gate, unless closing it and terminating are
 	 * one statement.
 	 * @return {@code false} if it is still closed after the {@link #GRACE}

@@ -8,16 +8,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+
+import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.transaction.Claimant;
 import org.lockspring.internal.transaction.TerminableTransaction;
+import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDatabase;
 
 import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.support.JdbcUtils;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The {@linkplain Mark marks} of one open transaction. Only its own thread adds marks,
@@ -35,7 +43,9 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private static final int MAX_ID = 999_999_999;
 
-	private static final int EXEMPTION_SLOT = 0;
+	private static final int PERMANENT_EXEMPTION_SLOT = 0;
+
+	private static final int EXEMPTION_SLOT = 1;
 
 	private final int id = ThreadLocalRandom.current().nextInt(MAX_ID) + 1;
 
@@ -54,6 +64,8 @@ final class MarkedTransaction implements TerminableTransaction {
 	private final Map<FenceClaim, Claimant> shown = new ConcurrentHashMap<>(2);
 
 	private final List<Mark> marks = new ArrayList<>(2);
+
+	private @Nullable Exemption exemption;
 
 	MarkedTransaction(MarkStatements statements, SqlDatabase database, Connection pooled) {
 		this.statements = statements;
@@ -102,13 +114,42 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	/**
-	 * Let the transaction rely on itself, so that no successor ends it.
+	 * Let the transaction rely on itself, so that no successor ends it until the calling
+	 * transaction is over. If that belongs to another thread, nothing tells when it has
+	 * returned its connection, so the exemption is permanent.
 	 * @return {@code false} if it is too late for that
 	 */
 	boolean exempt(FenceClaim claim) {
-		JdbcSession session = session(this.physical);
-		return this.statements.rely(session, new Mark(claim, false, this.id, this.id, EXEMPTION_SLOT))
-				&& passGate(session);
+		return call(this.physical,
+				(session) -> TransactionState.endOfInner(this)
+					.map((over) -> exemption(claim).lastUntil(over, session))
+					.orElseGet(() -> this.statements.rely(session, selfReliance(claim, PERMANENT_EXEMPTION_SLOT)))
+						&& passGate(session));
+	}
+
+	private Exemption exemption(FenceClaim claim) {
+		if (this.exemption == null) {
+			this.exemption = new Exemption(this.statements, selfReliance(claim, EXEMPTION_SLOT));
+		}
+		return this.exemption;
+	}
+
+	private Mark selfReliance(FenceClaim claim, int slot) {
+		return new Mark(claim, false, this.id, this.id, slot);
+	}
+
+	@Override
+	public void betweenInnerTransactions() {
+		try {
+			if (this.exemption != null && call(this.physical, this.exemption::expire)) {
+				this.exemption = null;
+			}
+		}
+		catch (DataAccessException ex) {
+			logger.debug("The exemption of a transaction could not be lifted", ex);
+			// The error may have rolled the transaction back, so its commit must fail
+			JdbcUtils.closeConnection(this.physical);
+		}
 	}
 
 	boolean hasNoSuccessor() {
@@ -135,7 +176,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	public void beforeConnectionReturns() {
 		try {
 			if (this.grace.hasPassed() && !this.shown.isEmpty() && !this.pooled.isClosed()
-					&& !passGate(session(this.pooled))) {
+					&& !call(this.pooled, this::passGate)) {
 				// A successor has stalled between its check and the termination
 				this.physical.close();
 				// Sends nothing, but shows the pool the broken connection
@@ -147,8 +188,16 @@ final class MarkedTransaction implements TerminableTransaction {
 		}
 	}
 
-	private JdbcSession session(Connection connection) {
-		return new JdbcSession(new SingleConnectionDataSource(connection, true), this.database);
+	private boolean call(Connection connection, Predicate<JdbcSession> work) {
+		DataSource single = new SingleConnectionDataSource(connection, true);
+		// Unbound, it would add a callback to the thread's transaction each time
+		TransactionSynchronizationManager.bindResource(single, new ConnectionHolder(connection));
+		try {
+			return work.test(new JdbcSession(single, this.database));
+		}
+		finally {
+			TransactionSynchronizationManager.unbindResource(single);
+		}
 	}
 
 }

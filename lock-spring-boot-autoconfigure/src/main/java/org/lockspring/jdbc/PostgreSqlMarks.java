@@ -50,6 +50,11 @@ final class PostgreSqlMarks implements MarkStatements {
 	private static final String RELY = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s"
 		.formatted(GATE, SHOW);
 
+	// Only a lock of the session can be released before its transaction ends
+	private static final String EXEMPT = "SELECT 1 WHERE pg_try_advisory_lock_shared(%s, :id)".formatted(GATE);
+
+	private static final String LIFT = "SELECT 1 WHERE pg_advisory_unlock_shared(%s, :id)".formatted(GATE);
+
 	private static final String MARKS = """
 			SELECT pid, CAST(classid AS INT) AS kind, CAST(objid AS BIGINT) AS content FROM pg_locks
 			WHERE locktype = 'advisory' AND objsubid = 2 AND mode = 'ShareLock' AND granted AND pid <> pg_backend_pid()
@@ -71,7 +76,8 @@ final class PostgreSqlMarks implements MarkStatements {
 	private static final String MISSING_GRANTS = """
 			SELECT format('GRANT EXECUTE ON FUNCTION %s TO %I', CAST(oid AS REGPROCEDURE), current_user) FROM pg_proc
 			WHERE proname IN ('pg_terminate_backend', 'pg_lock_status', 'pg_try_advisory_xact_lock',
-				'pg_try_advisory_xact_lock_shared') AND NOT has_function_privilege(oid, 'EXECUTE')
+				'pg_try_advisory_xact_lock_shared', 'pg_try_advisory_lock_shared', 'pg_advisory_unlock_shared')
+				AND NOT has_function_privilege(oid, 'EXECUTE')
 			UNION ALL
 			SELECT format('GRANT SELECT ON %s TO %I', name, current_user)
 			FROM (VALUES ('pg_locks'), ('pg_database')) AS needed (name) WHERE NOT has_table_privilege(name, 'SELECT')""";
@@ -97,6 +103,16 @@ final class PostgreSqlMarks implements MarkStatements {
 	@Override
 	public boolean rely(JdbcSession session, Mark mark) {
 		return !session.query(RELY, parameters(mark)).isEmpty();
+	}
+
+	@Override
+	public boolean exempt(JdbcSession session, Mark mark) {
+		return !session.query(EXEMPT, parameters(mark)).isEmpty();
+	}
+
+	@Override
+	public void liftExemption(JdbcSession session, Mark mark) {
+		session.query(LIFT, parameters(mark));
 	}
 
 	@Override

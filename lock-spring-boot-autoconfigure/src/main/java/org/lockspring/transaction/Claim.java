@@ -264,7 +264,8 @@ final class Claim {
 
 	/**
 	 * Return whether this claim protects writes that belong to no transaction, and
-	 * therefore have no mark. From then on, no successor ends its transaction.
+	 * therefore have no mark. Until their callback is over, no successor ends its
+	 * transaction.
 	 */
 	boolean protectsUnmarkedWrites() {
 		if (this.guard.equals(this.key.guard())) {

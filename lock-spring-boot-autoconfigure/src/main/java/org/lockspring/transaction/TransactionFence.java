@@ -356,7 +356,11 @@ public final class TransactionFence
 	/** Wait for blocked keys while the transaction has no connection yet. */
 	@Override
 	public void beforeBegin(TransactionExecution transaction) {
-		if (transaction instanceof TransactionStatus && transaction.isNewTransaction() && !transaction.isReadOnly()) {
+		if (!(transaction instanceof TransactionStatus) || !transaction.isNewTransaction()) {
+			return;
+		}
+		TransactionState.beginning();
+		if (!transaction.isReadOnly()) {
 			for (ManagedLease lease : toClaim()) {
 				if (SoleTransaction.declares(lease.request().transaction(), transaction.getTransactionName())
 						&& !awaitClaims(lease)) {

@@ -66,6 +66,11 @@ class Methods {
 		work.run();
 	}
 
+	@Transactional(propagation = Propagation.NOT_SUPPORTED)
+	void withoutTransaction(Runnable work) {
+		work.run();
+	}
+
 	@DistributedLock(key = "daily:#{#key}", mode = LockMode.CORRECTNESS, once = "@daily")
 	void daily(String key, Runnable work) {
 		work.run();

@@ -43,9 +43,6 @@ import org.lockspring.transaction.TransactionFence;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -140,16 +137,6 @@ abstract class StaleTransactionContract extends TerminationContract {
 			holders.put(key, stall(key, (pause) -> call.accept(key, () -> this.sent.before("COMMIT", pause))));
 		}
 		assertEnded(holders);
-	}
-
-	/** Take each key over from a holder that has committed, or begun to. */
-	private void assertEnded(Map<String, Holder> holders) {
-		List<Caller> successors = holders.keySet()
-			.stream()
-			.map((key) -> this.callers.start(() -> this.successor.methods().now(key, Methods.NOTHING)))
-			.toList();
-		assertThat(successors).allSatisfy(Caller::assertSucceeds);
-		holders.values().forEach((holder) -> holder.resumeAndFailWith(LockOutcomeUnknownException.class));
 	}
 
 	@Test
@@ -293,32 +280,23 @@ abstract class StaleTransactionContract extends TerminationContract {
 			tenants.inNewTransaction(() -> this.sent.before("COMMIT", pause));
 		}));
 		String listened = newKey();
-		Holder third = stall(listened, (pause) -> withInnerCallback(listened, true, pause));
+		Holder third = stall(listened, (pause) -> this.stalled.methods().now(listened, () -> {
+			innerWithCallback(true, Methods.NOTHING);
+			innerWithCallback(true, () -> {
+				// Its end must not end the protection of the surrounding callback
+				innerWithCallback(true, Methods.NOTHING);
+				this.stalled.methods().inNewTransaction(Methods.NOTHING);
+				pause.run();
+			});
+		}));
 		String trailing = newKey();
-		Holder second = stall(trailing, (pause) -> withInnerCallback(trailing, false, () -> writeInCallback(pause)));
+		Holder second = stall(trailing, (pause) -> this.stalled.methods()
+			.now(trailing, () -> innerWithCallback(false, () -> writeInCallback(pause))));
 		assertRefused(() -> deposit(routed), () -> deposit(trailing), () -> deposit(listened));
 		third.commit();
 		first.commit();
 		second.commit();
 		assertThat(this.successor.balance(1)).isOne();
-	}
-
-	private void withInnerCallback(String key, boolean commits, Runnable callback) {
-		TransactionSynchronization listener = new TransactionSynchronization() {
-
-			@Override
-			public void afterCompletion(int status) {
-				callback.run();
-			}
-
-		};
-		Methods methods = this.stalled.methods();
-		methods.now(key, () -> methods.inNewTransaction(() -> {
-			TransactionSynchronizationManager.registerSynchronization(listener);
-			if (!commits) {
-				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
-			}
-		}));
 	}
 
 	private void writeInCallback(Runnable beforeCommit) {

@@ -42,6 +42,17 @@ class StaleTransactionTests {
 			assertThat(advisoryLocks()).isZero();
 		}
 
+		@Test
+		void innerCallbacksLeaveNoLockInTheSession() {
+			this.stalled.methods().waitingForBoth(newKey(), newKey(), () -> {
+				int marks = advisoryLocks();
+				this.stalled.methods()
+					.withoutTransaction(() -> innerWithCallback(true, () -> innerWithCallback(true, Methods.NOTHING)));
+				assertThat(advisoryLocks()).isEqualTo(marks);
+			});
+			assertThat(advisoryLocks()).isZero();
+		}
+
 		private int advisoryLocks() {
 			return this.observer.queryForObject("SELECT COUNT(*) FROM pg_locks JOIN pg_database ON database = oid "
 					+ "WHERE locktype = 'advisory' AND datname = current_database()", Integer.class);

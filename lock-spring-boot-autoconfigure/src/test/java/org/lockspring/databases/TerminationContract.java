@@ -1,6 +1,7 @@
 package org.lockspring.databases;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -11,10 +12,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,6 +77,51 @@ abstract class TerminationContract extends DatabaseFixture {
 		late.commit();
 		users.forEach(Holder::commit);
 		assertThat(this.successor.balance(2)).isEqualTo(users.size());
+	}
+
+	@Test
+	void holderIsEndedOnceTheCallbacksOfItsInnerTransactionsHaveReturned() {
+		Methods methods = this.stalled.methods();
+		String audited = newKey();
+		Holder request = stall(audited, (pause) -> methods.waitingForBoth(audited, newKey(), () -> {
+			innerWithCallback(true, Methods.NOTHING);
+			pause.run();
+		}));
+		// As the guide runs Spring Batch, whose chunks have callbacks
+		String chunked = newKey();
+		Holder job = stall(chunked, (pause) -> methods.once(chunked, () -> methods.withoutTransaction(() -> {
+			innerWithCallback(true, Methods.NOTHING);
+			innerWithCallback(true, Methods.NOTHING);
+			this.stalled.inTransaction(pause);
+		})));
+		assertEnded(Map.of(audited, request, chunked, job));
+	}
+
+	/** Take each key over from a holder that has committed, or begun to. */
+	void assertEnded(Map<String, Holder> holders) {
+		List<Caller> successors = holders.keySet()
+			.stream()
+			.map((key) -> this.callers.start(() -> this.successor.methods().now(key, Methods.NOTHING)))
+			.toList();
+		assertThat(successors).allSatisfy(Caller::assertSucceeds);
+		holders.values().forEach((holder) -> holder.resumeAndFailWith(LockOutcomeUnknownException.class));
+	}
+
+	void innerWithCallback(boolean commits, Runnable callback) {
+		TransactionSynchronization listener = new TransactionSynchronization() {
+
+			@Override
+			public void afterCompletion(int status) {
+				callback.run();
+			}
+
+		};
+		this.stalled.methods().inNewTransaction(() -> {
+			TransactionSynchronizationManager.registerSynchronization(listener);
+			if (!commits) {
+				TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+			}
+		});
 	}
 
 	Instance terminating(HikariDataSource pool) {

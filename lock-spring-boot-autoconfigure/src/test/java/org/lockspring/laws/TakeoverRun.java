@@ -54,7 +54,7 @@ final class TakeoverRun implements TransactionExecutionListener {
 	/** Whether a callback has run under the earlier lock, and under no open claim. */
 	boolean hasUnfencedCallback;
 
-	/** Whether a transaction with a callback has relied on another before the stall. */
+	/** Whether the holder stalls while a callback may rely on another transaction. */
 	volatile boolean exempt;
 
 	private final Program<Step> program;
@@ -76,6 +76,8 @@ final class TakeoverRun implements TransactionExecutionListener {
 	private boolean catches;
 
 	private boolean hasInnerCallback;
+
+	private boolean forkHasClaim;
 
 	private Runnable joinFork = () -> {
 	};
@@ -199,6 +201,11 @@ final class TakeoverRun implements TransactionExecutionListener {
 				this.hasUnfencedCallback |= this.open.isEmpty();
 				this.hasInnerCallback |= !this.open.isEmpty();
 				inCallback(() -> lockAgain(() -> append(CALLBACK, letter)));
+				// Only the transaction of another thread stays spared
+				if (!this.forkHasClaim && this.successor != null && !this.successor.hasStarted()) {
+					this.hasInnerCallback = false;
+					this.exempt = false;
+				}
 			}
 			case CATCH -> this.catches = true;
 			case THROW -> throw new ArithmeticException("thrown by the program");
@@ -221,6 +228,7 @@ final class TakeoverRun implements TransactionExecutionListener {
 	}
 
 	private void fork(String letter) {
+		this.forkHasClaim = this.open.isEmpty();
 		CompletableFuture<Boolean> written = new CompletableFuture<>();
 		CompletableFuture<Boolean> joined = new CompletableFuture<>();
 		CompletableFuture<Void> thread = onThread(() -> {

@@ -21,8 +21,8 @@ public interface TerminableClaim extends OpenClaim {
 	boolean isMarkSeen();
 
 	/**
-	 * Repeat the claim as {@link #run}, and exempt its transaction from termination for
-	 * good unless a mark protects it.
+	 * Repeat the claim as {@link #run}, and exempt its transaction from termination
+	 * unless a mark protects it.
 	 * @param marked whether successors see the mark of the committing transaction
 	 */
 	void repeat(boolean marked);

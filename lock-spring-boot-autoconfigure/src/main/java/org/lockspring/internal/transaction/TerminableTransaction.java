@@ -13,6 +13,9 @@ public interface TerminableTransaction {
 	 */
 	Optional<Claimant> findLoss(boolean failed);
 
+	/** Note that its thread begins another transaction, or resumes one. */
+	void betweenInnerTransactions();
+
 	/** Keep a successor from ending the connection once somebody else has it. */
 	void beforeConnectionReturns();
 

@@ -3,6 +3,7 @@ package org.lockspring.internal.transaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -71,6 +72,11 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	}
 
 	// The events of a manager
+
+	/** Note that a new transaction is about to begin. */
+	public static void beginning() {
+		betweenInnerTransactions();
+	}
 
 	/** Note a new transaction, which is no savepoint. */
 	public static void begun(TransactionStatus status) {
@@ -230,6 +236,33 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	}
 
 	/**
+	 * Return a check whether the thread's innermost transaction is over, including its
+	 * callbacks. It is reliable in
+	 * {@link TerminableTransaction#betweenInnerTransactions()}.
+	 * @return empty unless that transaction lies inside the given one
+	 */
+	public static Optional<BooleanSupplier> endOfInner(TerminableTransaction outer) {
+		TransactionState inner = innermost();
+		if (inner == null) {
+			return Optional.empty();
+		}
+		for (TransactionState state = inner.outer; state != null; state = state.outer) {
+			if (outer.equals(state.terminable) && state.phase == Phase.OPEN) {
+				return Optional.of(inner::isCleanedUp);
+			}
+		}
+		return Optional.empty();
+	}
+
+	private static void betweenInnerTransactions() {
+		for (TransactionState state = innermost(); state != null; state = state.outer) {
+			if (state.terminable != null) {
+				state.terminable.betweenInnerTransactions();
+			}
+		}
+	}
+
+	/**
 	 * Return the exception for the caller of the transaction that has just completed, if
 	 * it has lost both its connection and a lock.
 	 */
@@ -299,6 +332,11 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	@Override
 	public int getOrder() {
 		return Ordered.HIGHEST_PRECEDENCE;
+	}
+
+	@Override
+	public void resume() {
+		betweenInnerTransactions();
 	}
 
 	@Override
