@@ -57,6 +57,10 @@ final class CellRun {
 		this.workers.assign(this.cell.assignment());
 		// New workers take seconds to get a first lock, and earlier faults hit no holder
 		this.workers.awaitGrants(this.cell.assignment(), assigned, WARM_UP);
+		if (this.cell.promised().contains(Promise.TAKEOVER)) {
+			// Even without a fault, a JVM's first call can take longer than the bound
+			this.workers.awaitGrantsOnEach(this.cell.assignment(), assigned, WARM_UP);
+		}
 		List<Injected> faults = new Injector(new Arena(this.workers, this.store, this.resources)).run(this.schedule);
 		this.store.links().forEach(FaultProxy::heal);
 		this.workers.awaitWorking();

@@ -95,15 +95,29 @@ public final class Workers implements AutoCloseable {
 	 * @return whether they have
 	 */
 	public boolean awaitGrants(Assignment assignment, long since, Duration timeout) {
-		return poll(timeout, () -> {
-			Map<String, Long> grants = grants();
-			return assignment.workloads().stream().allMatch((workload) -> grants.getOrDefault(workload, since) > since);
-		});
+		return poll(timeout, () -> haveGrants(this.processes, assignment, since));
 	}
 
-	private Map<String, Long> grants() {
+	/**
+	 * Wait until every workload of an assignment has got a lock on each worker.
+	 * @param assignment what they do
+	 * @param since after which instant
+	 * @param timeout for how long at most
+	 * @return whether they have
+	 */
+	public boolean awaitGrantsOnEach(Assignment assignment, long since, Duration timeout) {
+		return poll(timeout,
+				() -> this.processes.stream().allMatch((worker) -> haveGrants(List.of(worker), assignment, since)));
+	}
+
+	private static boolean haveGrants(List<WorkerProcess> workers, Assignment assignment, long since) {
+		Map<String, Long> grants = grants(workers);
+		return assignment.workloads().stream().allMatch((workload) -> grants.getOrDefault(workload, since) > since);
+	}
+
+	private static Map<String, Long> grants(List<WorkerProcess> workers) {
 		Map<String, Long> latest = new HashMap<>();
-		for (WorkerProcess worker : this.processes) {
+		for (WorkerProcess worker : workers) {
 			for (String word : worker.state().split(" ", -1)) {
 				int equals = word.indexOf('=');
 				if (equals > 0) {
