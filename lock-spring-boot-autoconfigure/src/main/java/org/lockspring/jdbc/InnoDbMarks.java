@@ -101,6 +101,11 @@ final class InnoDbMarks implements MarkStatements {
 	}
 
 	@Override
+	public boolean terminatesAtOnce() {
+		return false;
+	}
+
+	@Override
 	public boolean spansSchemas() {
 		return false;
 	}

@@ -51,6 +51,9 @@ interface MarkStatements {
 	 */
 	boolean passGate(JdbcSession session, int transaction);
 
+	/** Return whether one statement both checks a mark and ends its connection. */
+	boolean terminatesAtOnce();
+
 	/** Return whether all connections with one URL see who relies on a transaction. */
 	boolean spansSchemas();
 

@@ -55,6 +55,8 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private final SqlDatabase database;
 
+	private final TerminationRights rights;
+
 	private final Connection pooled;
 
 	/** The pool's wrapper is also closed if it has only been returned. */
@@ -67,9 +69,10 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private @Nullable Exemption exemption;
 
-	MarkedTransaction(MarkStatements statements, SqlDatabase database, Connection pooled) {
+	MarkedTransaction(MarkStatements statements, SqlDatabase database, TerminationRights rights, Connection pooled) {
 		this.statements = statements;
 		this.database = database;
+		this.rights = rights;
 		this.pooled = pooled;
 		this.physical = OpenTransaction.unwrap(pooled);
 	}
@@ -91,7 +94,7 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	/** Nobody can tell whether a sender still holds its lock. */
 	private boolean shows(FenceClaim claim, Claimant claimant) {
-		if (!claim.sent() && this.shown.size() < MAX_KEYS) {
+		if (!claim.sent() && this.shown.size() < MAX_KEYS && !this.rights.releasesEarly()) {
 			this.shown.putIfAbsent(claim, claimant);
 		}
 		return this.shown.containsKey(claim);
@@ -169,6 +172,18 @@ final class MarkedTransaction implements TerminableTransaction {
 		}
 		catch (SQLException ex) {
 			return false;
+		}
+	}
+
+	@Override
+	public void committed() {
+		try {
+			if (!this.statements.terminatesAtOnce() && this.pooled.isClosed() && isConnected(false)) {
+				this.rights.noteEarlyRelease();
+			}
+		}
+		catch (SQLException ex) {
+			logger.debug("The connection of a committed transaction has ended", ex);
 		}
 	}
 

@@ -121,6 +121,11 @@ final class PostgreSqlMarks implements MarkStatements {
 	}
 
 	@Override
+	public boolean terminatesAtOnce() {
+		return true;
+	}
+
+	@Override
 	public boolean spansSchemas() {
 		return true;
 	}

@@ -63,7 +63,7 @@ final class StaleTransactions {
 			.flatMap(
 					(statements) -> TransactionState
 						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
-								() -> new MarkedTransaction(statements, session.database(),
+								() -> new MarkedTransaction(statements, session.database(), this.rights,
 										OpenTransaction.connection(this.dataSource))))
 			.map(MarkedTransaction.class::cast);
 	}

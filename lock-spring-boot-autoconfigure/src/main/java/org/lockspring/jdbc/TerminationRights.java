@@ -7,18 +7,26 @@ import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Assumption;
+import org.lockspring.internal.jdbc.TerminationSettings;
 
-/** What is known about the database user's right to end connections. */
+/** What is known about whether connections may be ended. */
 final class TerminationRights {
 
 	private static final Assumption UNKNOWN = Assumption
 		.unchecked("The database user may end the connection of a stalled holder")
 		.withRisk("a holder that stalls inside a transaction blocks its keys", "");
 
+	private static final Assumption EARLY_RELEASE = unmet(
+			"this instance returns connections to the pool during the commit, so their next user could be ended instead",
+			"Remove hibernate.connection.handling_mode, or use an idle transaction timeout in place of "
+					+ TerminationSettings.PROPERTY);
+
 	/** Only a termination shows whether another user's connection can be ended. */
 	private static final Duration DENIAL_MEMORY = Duration.ofHours(1);
 
 	private volatile @Nullable Denial denial;
+
+	private volatile boolean releasesEarly;
 
 	static Assumption unknown(String reason) {
 		return UNKNOWN.withEvidence(null, reason);
@@ -26,6 +34,9 @@ final class TerminationRights {
 
 	/** Ask the database. */
 	Assumption check(MarkStatements statements, JdbcSession session) {
+		if (this.releasesEarly) {
+			return EARLY_RELEASE;
+		}
 		return revoked(statements, session).or(this::recentDenial)
 			.orElseGet(() -> UNKNOWN.withEvidence(true, "for the connections of the same user"));
 	}
@@ -47,6 +58,15 @@ final class TerminationRights {
 				: revoked(statements, session).orElseGet(() -> unmet(evidence, statements.grantForOtherUsers(session)));
 		this.denial = new Denial(unmet, ClaimDeadline.after(DENIAL_MEMORY));
 		return true;
+	}
+
+	/** Note that a transaction has returned its connection before it passed its gate. */
+	void noteEarlyRelease() {
+		this.releasesEarly = true;
+	}
+
+	boolean releasesEarly() {
+		return this.releasesEarly;
 	}
 
 	void noteSuccess() {

@@ -448,6 +448,7 @@ public final class TransactionFence
 			if (joining.isEmpty()) {
 				this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
 			}
+			this.unfenced.watchSuspensions(lease);
 		}
 		catch (RuntimeException ex) {
 			if (transaction == null) {

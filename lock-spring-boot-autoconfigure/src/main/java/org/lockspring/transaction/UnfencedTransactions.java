@@ -9,6 +9,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.TrackedLease;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -39,6 +40,23 @@ record UnfencedTransactions(Reporter reporter, Supplier<Optional<WriteProbe>> pr
 								+ "'transaction'. Writes that need no lock, such as an audit log, can stay"));
 			}
 		}
+	}
+
+	/**
+	 * Report code that runs beside a claim that a successor may end. By default, that
+	 * claim keeps the successor away from its writes.
+	 */
+	void watchSuspensions(ManagedLease lease) {
+		if (lease.isSent()) {
+			return;
+		}
+		// Not certain, because the code may only read
+		TransactionState.afterSuspensionAlone(() -> this.reporter.report(TransactionReports.of(
+				Risk.SUSPENDED_TRANSACTION, false, lease,
+				"it is suspended while code runs without a transaction, for example with NOT_SUPPORTED. If that code "
+						+ "stalls, " + TerminationSettings.PROPERTY
+						+ " lets the next holder go on, whose work it can then overwrite",
+				"Write with REQUIRES_NEW, or set lock.fencing.jdbc.auto-commit=true. Code that only reads can stay")));
 	}
 
 	/**

@@ -9,7 +9,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -52,6 +54,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  * second, so a test runs its cases at the same time.
  */
 abstract class StaleTransactionContract extends TerminationContract {
+
+	private static final Predicate<String> SUSPENSION = (report) -> report
+		.contains("lock.intended.suspended-transaction");
 
 	StaleTransactionContract(Engine engine) {
 		super(engine);
@@ -305,6 +310,46 @@ abstract class StaleTransactionContract extends TerminationContract {
 			this.sent.before("COMMIT", beforeCommit);
 			return null;
 		});
+	}
+
+	@Test
+	void codeThatAnEndedTransactionWouldNoLongerShieldIsReported() {
+		Consumer<Instance> unfenced = (instance) -> instance.methods()
+			.now(newKey(), () -> instance.methods().withoutTransaction(() -> instance.increment(1)));
+		Instance byDefault = start("jdbc");
+		unfenced.accept(byDefault);
+		assertThat(byDefault.reports()).noneMatch(SUSPENSION);
+
+		Instance instance = terminating(Instance.pool(this.database, 2));
+		Methods methods = instance.methods();
+		instance.inTransaction(() -> methods.withoutTransaction(Methods.NOTHING));
+		methods.now(newKey(), () -> {
+			methods.inNewTransaction(Methods.NOTHING);
+			methods.withoutTransaction(() -> instance.inTransaction(Methods.NOTHING));
+		});
+		assertThat(instance.reports()).noneMatch(SUSPENSION);
+		unfenced.accept(instance);
+		assertThat(instance.reports()).filteredOn(SUSPENSION)
+			.singleElement()
+			.asString()
+			.contains("Methods#now", "lock.fencing.jdbc.auto-commit=true");
+	}
+
+	@Test
+	void fencedAutoCommitStatementCannotOverwriteTheSuccessor() {
+		Instance fenced = terminating(Instance.pool(this.database, 2), "lock.fencing.jdbc.auto-commit=true");
+		String key = newKey();
+		Holder holder = stall(key,
+				(pause) -> fenced.methods().now(key, () -> fenced.methods().withoutTransaction(() -> {
+					fenced.increment(1);
+					int read = fenced.balance(1);
+					pause.run();
+					fenced.jdbc().update("UPDATE account SET balance = ? WHERE id = 1", read + 100);
+				})));
+		this.callers.complete(() -> deposit(key));
+		holder.resumeAndFailWith(LockOutcomeUnknownException.class);
+		assertThat(this.successor.balance(1)).isEqualTo(2);
+		assertThat(fenced.reports()).noneMatch(SUSPENSION);
 	}
 
 	@Test

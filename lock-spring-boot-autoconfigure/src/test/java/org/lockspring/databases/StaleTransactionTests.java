@@ -1,6 +1,8 @@
 package org.lockspring.databases;
 
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Nested;
@@ -15,8 +17,14 @@ import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PgBouncer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.TransactionFence;
 
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -174,6 +182,38 @@ class StaleTransactionTests {
 
 		InnoDb(Engine engine) {
 			super(engine);
+		}
+
+		@Test
+		void holdersAreSparedIfTheirConnectionsReturnToThePoolWithTheCommit() {
+			Instance instance = terminating(Instance.pool(this.database, 2));
+			inJpaTransaction(instance, "DELAYED_ACQUISITION_AND_HOLD").accept(newKey(), Methods.NOTHING);
+			assertThat(assumption(instance).finding()).isEqualTo(Assumption.Finding.HOLDS);
+
+			BiConsumer<String, Runnable> releasing = inJpaTransaction(instance,
+					"DELAYED_ACQUISITION_AND_RELEASE_AFTER_TRANSACTION");
+			releasing.accept(newKey(), Methods.NOTHING);
+			String key = newKey();
+			Callers.Holder holder = stall(key, (pause) -> releasing.accept(key, pause));
+			assertRefused(() -> deposit(key));
+			holder.rollBack();
+			assertThat(assumption(instance).finding()).isEqualTo(Assumption.Finding.VIOLATED);
+			assertThat(assumption(instance).remedy()).contains("hibernate.connection.handling_mode");
+		}
+
+		private BiConsumer<String, Runnable> inJpaTransaction(Instance instance, String connectionHandling) {
+			LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+			factory.setDataSource(instance.dataSource());
+			factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+			factory.setManagedTypes(PersistenceManagedTypes.of());
+			factory.setJpaPropertyMap(Map.of("hibernate.connection.handling_mode", connectionHandling));
+			factory.afterPropertiesSet();
+			JpaTransactionManager manager = new JpaTransactionManager(closeAtTheEnd(factory.getObject()));
+			instance.get(TransactionFence.class).register(manager);
+			return (key, work) -> instance.get(LockTemplate.class).execute(request(key), (lease) -> {
+				new TransactionTemplate(manager).executeWithoutResult((status) -> work.run());
+				return null;
+			});
 		}
 
 		@Test

@@ -20,6 +20,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.StringUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -124,9 +125,10 @@ abstract class TerminationContract extends DatabaseFixture {
 		});
 	}
 
-	Instance terminating(HikariDataSource pool) {
-		Instance instance = closeAtTheEnd(new Instance(pool, "jdbc", "lock.fencing.claim-timeout=1s",
-				"lock.fencing.jdbc.terminate-stale-transactions=true"));
+	Instance terminating(HikariDataSource pool, String... properties) {
+		String[] common = { "lock.fencing.claim-timeout=1s", "lock.fencing.jdbc.terminate-stale-transactions=true" };
+		Instance instance = closeAtTheEnd(
+				new Instance(pool, "jdbc", StringUtils.concatenateStringArrays(common, properties)));
 		// From its second call on, a method claims only in its transaction
 		instance.methods().now(newKey(), Methods.NOTHING);
 		instance.methods().waitingWithTimeout(newKey(), Methods.NOTHING);

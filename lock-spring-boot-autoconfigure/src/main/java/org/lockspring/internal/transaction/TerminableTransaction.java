@@ -16,6 +16,9 @@ public interface TerminableTransaction {
 	/** Note that its thread begins another transaction, or resumes one. */
 	void betweenInnerTransactions();
 
+	/** Note the commit, before any callback uses the connection. */
+	void committed();
+
 	/** Keep a successor from ending the connection once somebody else has it. */
 	void beforeConnectionReturns();
 

@@ -62,6 +62,11 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/** The exception for the caller if a successor has ended the transaction. */
 	private @Nullable RuntimeException termination;
 
+	/** Whether no other transaction has begun since this one was last suspended. */
+	private boolean suspendedAlone;
+
+	private @Nullable Runnable afterSuspensionAlone;
+
 	private TransactionState(@Nullable TransactionStatus status) {
 		this.status = status;
 		this.callbacks = TransactionSynchronizationManager.isSynchronizationActive() ? TransactionCallbacks.search()
@@ -75,6 +80,10 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	/** Note that a new transaction is about to begin. */
 	public static void beginning() {
+		TransactionState suspended = innermost();
+		if (suspended != null) {
+			suspended.suspendedAlone = false;
+		}
 		betweenInnerTransactions();
 	}
 
@@ -254,6 +263,17 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return Optional.empty();
 	}
 
+	/**
+	 * If successors may end the innermost transaction, run an action whenever it resumes
+	 * after code that has begun no transaction.
+	 */
+	public static void afterSuspensionAlone(Runnable action) {
+		TransactionState state = innermost();
+		if (state != null && state.terminable != null && state.afterSuspensionAlone == null) {
+			state.afterSuspensionAlone = action;
+		}
+	}
+
 	private static void betweenInnerTransactions() {
 		for (TransactionState state = innermost(); state != null; state = state.outer) {
 			if (state.terminable != null) {
@@ -335,8 +355,16 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	}
 
 	@Override
+	public void suspend() {
+		this.suspendedAlone = true;
+	}
+
+	@Override
 	public void resume() {
 		betweenInnerTransactions();
+		if (this.suspendedAlone && this.phase == Phase.OPEN && this.afterSuspensionAlone != null) {
+			this.afterSuspensionAlone.run();
+		}
 	}
 
 	@Override
@@ -345,6 +373,9 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		this.committed = this.status != null && !this.status.isReadOnly();
 		if (this.committed) {
 			Delivery.committed();
+		}
+		if (this.terminable != null) {
+			this.terminable.committed();
 		}
 	}
 
