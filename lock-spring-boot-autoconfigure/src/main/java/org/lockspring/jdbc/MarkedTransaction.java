@@ -17,7 +17,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.transaction.Claimant;
 import org.lockspring.internal.transaction.TerminableTransaction;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.transaction.TerminationState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDatabase;
 
@@ -124,7 +124,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	 */
 	boolean exempt(FenceClaim claim) {
 		return call(this.physical,
-				(session) -> TransactionState.endOfInner(this)
+				(session) -> TerminationState.endOfInner(this)
 					.map((over) -> exemption(claim).lastUntil(over, session))
 					.orElseGet(() -> this.statements.rely(session, selfReliance(claim, PERMANENT_EXEMPTION_SLOT)))
 						&& passGate(session));

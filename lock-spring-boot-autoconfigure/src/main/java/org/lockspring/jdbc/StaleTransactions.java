@@ -15,7 +15,7 @@ import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.transaction.Claimant;
 import org.lockspring.internal.transaction.OpenClaim;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.transaction.TerminationState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlTrait;
@@ -61,7 +61,7 @@ final class StaleTransactions {
 	private Optional<MarkedTransaction> current(JdbcSession session) {
 		return statements(session)
 			.flatMap(
-					(statements) -> TransactionState
+					(statements) -> TerminationState
 						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
 								() -> new MarkedTransaction(statements, session.database(), this.rights,
 										OpenTransaction.connection(this.dataSource))))

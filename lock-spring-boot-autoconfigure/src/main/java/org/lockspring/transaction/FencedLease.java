@@ -18,6 +18,7 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.TransactionConflict;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.transaction.TerminationState;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
@@ -224,7 +225,7 @@ final class FencedLease implements TransactionSynchronization {
 		this.completed = true;
 		if (status != STATUS_COMMITTED) {
 			// The termination may be the reason why the claim has failed
-			TransactionState.termination().filter((lost) -> this.refusal != null).ifPresent(this::refuse);
+			TerminationState.termination().filter((lost) -> this.refusal != null).ifPresent(this::refuse);
 			restoreClaims();
 		}
 	}

@@ -41,6 +41,7 @@ import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.ClaimWait;
+import org.lockspring.internal.transaction.TerminationState;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.internal.transaction.WriteProbe;
 
@@ -359,7 +360,7 @@ public final class TransactionFence
 		if (!(transaction instanceof TransactionStatus) || !transaction.isNewTransaction()) {
 			return;
 		}
-		TransactionState.beginning();
+		TerminationState.beginning();
 		if (!transaction.isReadOnly()) {
 			for (ManagedLease lease : toClaim()) {
 				if (SoleTransaction.declares(lease.request().transaction(), transaction.getTransactionName())

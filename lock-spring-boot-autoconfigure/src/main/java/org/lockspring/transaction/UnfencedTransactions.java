@@ -13,6 +13,7 @@ import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.transaction.TerminationState;
 import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 import org.lockspring.internal.transaction.WriteProbe;
@@ -51,7 +52,7 @@ record UnfencedTransactions(Reporter reporter, Supplier<Optional<WriteProbe>> pr
 			return;
 		}
 		// Not certain, because the code may only read
-		TransactionState.afterSuspensionAlone(() -> this.reporter.report(TransactionReports.of(
+		TerminationState.afterSuspensionAlone(() -> this.reporter.report(TransactionReports.of(
 				Risk.SUSPENDED_TRANSACTION, false, lease,
 				"it is suspended while code runs without a transaction, for example with NOT_SUPPORTED. If that code "
 						+ "stalls, " + TerminationSettings.PROPERTY

@@ -3,7 +3,6 @@ package org.lockspring.internal.transaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -57,15 +56,8 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/** The latest failure of a lock in an after-commit callback. */
 	private @Nullable RuntimeException callbackFailure;
 
-	private @Nullable TerminableTransaction terminable;
-
-	/** The exception for the caller if a successor has ended the transaction. */
-	private @Nullable RuntimeException termination;
-
-	/** Whether no other transaction has begun since this one was last suspended. */
-	private boolean suspendedAlone;
-
-	private @Nullable Runnable afterSuspensionAlone;
+	/** {@code null} unless a successor may end the transaction. */
+	private @Nullable TerminationState terminable;
 
 	private TransactionState(@Nullable TransactionStatus status) {
 		this.status = status;
@@ -77,15 +69,6 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	}
 
 	// The events of a manager
-
-	/** Note that a new transaction is about to begin. */
-	public static void beginning() {
-		TransactionState suspended = innermost();
-		if (suspended != null) {
-			suspended.suspendedAlone = false;
-		}
-		betweenInnerTransactions();
-	}
 
 	/** Note a new transaction, which is no savepoint. */
 	public static void begun(TransactionStatus status) {
@@ -103,17 +86,14 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/**
 	 * Note that a transaction and its callbacks have ended.
 	 * @param outcome a status of {@link TransactionSynchronization}
-	 * @return its {@link #termination()}
+	 * @return its {@link TerminationState#termination()}
 	 */
 	public static Optional<RuntimeException> ended(TransactionExecution transaction, int outcome) {
 		return of(transaction).map((state) -> {
 			// Two managers can share one list of callbacks, which ends with the outer one
 			state.afterCompletion(outcome);
 			innermost.set(state.outer);
-			if (state.terminable != null) {
-				state.terminable.beforeConnectionReturns();
-			}
-			return state.termination;
+			return (state.terminable != null) ? state.terminable.ended() : null;
 		});
 	}
 
@@ -121,7 +101,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return Optional.ofNullable(innermost()).filter((state) -> transaction.equals(state.status));
 	}
 
-	private static @Nullable TransactionState innermost() {
+	static @Nullable TransactionState innermost() {
 		TransactionState state = innermost.get();
 		// The exception of another listener may have hidden the end
 		while (state != null && state.isCleanedUp()) {
@@ -131,7 +111,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return state;
 	}
 
-	private boolean isCleanedUp() {
+	boolean isCleanedUp() {
 		return this.status != null && this.status.isCompleted();
 	}
 
@@ -223,86 +203,25 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return current().filter((state) -> state.begin - time > 0).isPresent();
 	}
 
-	// Termination
+	// For TerminationState
 
-	/**
-	 * Let successors end one of the thread's transactions.
-	 * @param which selects the transaction
-	 * @param factory is called once for each transaction
-	 * @return empty if the library would not learn of the transaction's end
-	 */
-	public static Optional<TerminableTransaction> terminable(Predicate<TransactionStatus> which,
-			Supplier<TerminableTransaction> factory) {
-		for (TransactionState state = innermost(); state != null; state = state.outer) {
-			if (state.status != null && state.phase == Phase.OPEN && which.test(state.status)) {
-				if (state.terminable == null) {
-					state.terminable = factory.get();
-				}
-				return Optional.of(state.terminable);
-			}
-		}
-		return Optional.empty();
+	@Nullable TransactionState outer() {
+		return this.outer;
 	}
 
-	/**
-	 * Return a check whether the thread's innermost transaction is over, including its
-	 * callbacks. It is reliable in
-	 * {@link TerminableTransaction#betweenInnerTransactions()}.
-	 * @return empty unless that transaction lies inside the given one
-	 */
-	public static Optional<BooleanSupplier> endOfInner(TerminableTransaction outer) {
-		TransactionState inner = innermost();
-		if (inner == null) {
-			return Optional.empty();
-		}
-		for (TransactionState state = inner.outer; state != null; state = state.outer) {
-			if (outer.equals(state.terminable) && state.phase == Phase.OPEN) {
-				return Optional.of(inner::isCleanedUp);
-			}
-		}
-		return Optional.empty();
+	boolean isOpenAnd(Predicate<TransactionStatus> condition) {
+		return this.status != null && this.phase == Phase.OPEN && condition.test(this.status);
 	}
 
-	/**
-	 * If successors may end the innermost transaction, run an action whenever it resumes
-	 * after code that has begun no transaction.
-	 */
-	public static void afterSuspensionAlone(Runnable action) {
-		TransactionState state = innermost();
-		if (state != null && state.terminable != null && state.afterSuspensionAlone == null) {
-			state.afterSuspensionAlone = action;
-		}
+	@Nullable TerminationState terminable() {
+		return this.terminable;
 	}
 
-	private static void betweenInnerTransactions() {
-		for (TransactionState state = innermost(); state != null; state = state.outer) {
-			if (state.terminable != null) {
-				state.terminable.betweenInnerTransactions();
-			}
+	TerminationState makeTerminable(Supplier<TerminableTransaction> factory) {
+		if (this.terminable == null) {
+			this.terminable = new TerminationState(factory.get());
 		}
-	}
-
-	/**
-	 * Return the exception for the caller of the transaction that has just completed, if
-	 * it has lost both its connection and a lock.
-	 */
-	public static Optional<RuntimeException> termination() {
-		return Optional.ofNullable(innermost()).map((state) -> state.termination);
-	}
-
-	/**
-	 * Correct Spring's outcome for a transaction that a successor has ended. Spring takes
-	 * a failed rollback for unknown, and with JPA a failed commit for a rollback.
-	 */
-	private int actualOutcome(int reported) {
-		if (this.terminable == null || this.phase == Phase.COMPLETED || reported == STATUS_COMMITTED) {
-			return reported;
-		}
-		boolean committing = this.phase == Phase.COMMITTING;
-		this.termination = this.terminable.findLoss(reported == STATUS_UNKNOWN)
-			.map((lost) -> lost.disconnected(committing))
-			.orElse(null);
-		return (this.termination == null) ? reported : committing ? STATUS_UNKNOWN : STATUS_ROLLED_BACK;
+		return this.terminable;
 	}
 
 	// Locks
@@ -356,14 +275,16 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	@Override
 	public void suspend() {
-		this.suspendedAlone = true;
+		if (this.terminable != null && this.phase == Phase.OPEN) {
+			this.terminable.suspended();
+		}
 	}
 
 	@Override
 	public void resume() {
-		betweenInnerTransactions();
-		if (this.suspendedAlone && this.phase == Phase.OPEN && this.afterSuspensionAlone != null) {
-			this.afterSuspensionAlone.run();
+		TerminationState.betweenInnerTransactions();
+		if (this.terminable != null && this.phase == Phase.OPEN) {
+			this.terminable.resumed();
 		}
 	}
 
@@ -381,7 +302,8 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	@Override
 	public void afterCompletion(int reported) {
-		int outcome = actualOutcome(reported);
+		int outcome = (this.terminable == null || this.phase == Phase.COMPLETED) ? reported
+				: this.terminable.actualOutcome(reported, this.phase == Phase.COMMITTING);
 		this.phase = Phase.COMPLETED;
 		if (outcome != STATUS_ROLLED_BACK) {
 			this.writers.forEach((writer) -> writer.lease().committed(outcome == STATUS_COMMITTED && writer.whole()));
