@@ -11,7 +11,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -54,9 +53,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
  * second, so a test runs its cases at the same time.
  */
 abstract class StaleTransactionContract extends TerminationContract {
-
-	private static final Predicate<String> SUSPENSION = (report) -> report
-		.contains("lock.intended.suspended-transaction");
 
 	StaleTransactionContract(Engine engine) {
 		super(engine);
@@ -318,7 +314,7 @@ abstract class StaleTransactionContract extends TerminationContract {
 			.now(newKey(), () -> instance.methods().withoutTransaction(() -> instance.increment(1)));
 		Instance byDefault = start("jdbc");
 		unfenced.accept(byDefault);
-		assertThat(byDefault.reports()).noneMatch(SUSPENSION);
+		assertThat(suspensions(byDefault)).isEmpty();
 
 		Instance instance = terminating(Instance.pool(this.database, 2));
 		Methods methods = instance.methods();
@@ -327,10 +323,9 @@ abstract class StaleTransactionContract extends TerminationContract {
 			methods.inNewTransaction(Methods.NOTHING);
 			methods.withoutTransaction(() -> instance.inTransaction(Methods.NOTHING));
 		});
-		assertThat(instance.reports()).noneMatch(SUSPENSION);
+		assertThat(suspensions(instance)).isEmpty();
 		unfenced.accept(instance);
-		assertThat(instance.reports()).filteredOn(SUSPENSION)
-			.singleElement()
+		assertThat(suspensions(instance)).singleElement()
 			.asString()
 			.contains("Methods#now", "lock.fencing.jdbc.auto-commit=true");
 	}
@@ -349,7 +344,11 @@ abstract class StaleTransactionContract extends TerminationContract {
 		this.callers.complete(() -> deposit(key));
 		holder.resumeAndFailWith(LockOutcomeUnknownException.class);
 		assertThat(this.successor.balance(1)).isEqualTo(2);
-		assertThat(fenced.reports()).noneMatch(SUSPENSION);
+		assertThat(suspensions(fenced)).isEmpty();
+	}
+
+	private static Stream<String> suspensions(Instance instance) {
+		return instance.reports().stream().filter((report) -> report.contains("lock.intended.suspended-transaction"));
 	}
 
 	@Test
