@@ -12,6 +12,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -43,6 +45,7 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.LibraryTimer;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -61,6 +64,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.PropertyResolver;
+import org.springframework.scheduling.TaskScheduler;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.codeUnits;
@@ -243,6 +247,21 @@ class ArchitectureTests {
 		.areAssignableTo(Clock.class);
 
 	@ArchTest
+	static final ArchRule nothingRunsOnTheSharedThreadsOfTheJvm = noClasses().should()
+		.accessTargetWhere(DescribedPredicate.describe("a shared timer or pool is used", ArchitectureTests::isShared))
+		.because("an application can occupy them: use Timeouts, LibraryTimer or LibraryThreads");
+
+	@ArchTest
+	static final ArchRule thereIsOneTimer = noClasses().that()
+		.doNotBelongToAnyOf(LibraryTimer.class)
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("a timer is created",
+				(JavaAccess<?> access) -> access.getName().matches("new.*Scheduled.*")
+						|| (access.getName().equals("<init>")
+								&& Stream.of(ScheduledExecutorService.class, TaskScheduler.class, java.util.Timer.class)
+									.anyMatch(access.getTargetOwner()::isAssignableTo))));
+
+	@ArchTest
 	static final ArchRule whatIsPublicNamesOnlyPublicTypes = codeUnits().that()
 		.areDeclaredInClassesThat(areReachable())
 		.and(arePublicOrProtected())
@@ -396,6 +415,21 @@ class ArchitectureTests {
 			.and(noMethods().should().beAnnotatedWith(condition))
 			.because("subclasses inherit @UsesServer, but not the conditions of JUnit")
 			.check(tests);
+	}
+
+	private static boolean isShared(JavaAccess<?> access) {
+		String name = access.getName();
+		String signature = access.getTarget().getFullName();
+		if (access.getTargetOwner().isAssignableTo(CompletionStage.class)) {
+			return name.matches("orTimeout|completeOnTimeout|delayedExecutor|defaultExecutor")
+					|| (name.endsWith("Async") && !signature.endsWith("Executor)"));
+		}
+		if (access.getTargetOwner().getPackageName().startsWith("reactor.")) {
+			// Operators with a duration use the parallel scheduler
+			return signature.matches(".*Schedulers.(parallel|single).*")
+					|| (signature.contains("java.time.Duration") && !name.startsWith("block"));
+		}
+		return name.matches("commonPool|parallel|parallelStream|setVirtualThreads");
 	}
 
 	private static String beanName(JavaMethod method) {

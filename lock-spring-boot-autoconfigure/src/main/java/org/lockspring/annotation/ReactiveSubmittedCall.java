@@ -1,11 +1,12 @@
 package org.lockspring.annotation;
 
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 
 import org.lockspring.LockKeyException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.LibraryTimer;
 import org.lockspring.internal.RefusalTranslator;
 import org.lockspring.internal.WatchedCommits;
 import org.lockspring.internal.submission.ReactiveSubmissions;
@@ -17,7 +18,6 @@ import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.SignalType;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
@@ -111,7 +111,8 @@ final class ReactiveSubmittedCall extends BaseSubscriber<Object> {
 			dispose();
 		}
 		else {
-			this.timer.update(Schedulers.parallel().schedule(this::dispose, left, TimeUnit.NANOSECONDS));
+			Future<?> alarm = LibraryTimer.schedule(left, this::dispose);
+			this.timer.update(() -> alarm.cancel(false));
 			request(1);
 		}
 	}

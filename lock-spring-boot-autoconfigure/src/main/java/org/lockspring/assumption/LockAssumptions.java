@@ -8,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -25,11 +23,13 @@ import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.LibraryThreads;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.util.Assert;
 
 /**
  * Checks the assumptions behind the locks of the modes that the application uses. The
@@ -55,11 +55,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 
 	private final Set<LockMode> modes = ConcurrentHashMap.newKeySet();
 
-	private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, (task) -> {
-		Thread thread = new Thread(task, "lock-assumptions");
-		thread.setDaemon(true);
-		return thread;
-	});
+	private final LibraryThreads executor = LibraryThreads.atMost(1, "lock-assumptions");
 
 	private volatile List<Result> results = List.of();
 
@@ -141,13 +137,17 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	 * WARN, and its recovery an INFO. The full list is logged at DEBUG.
 	 */
 	public void start() {
-		if (this.interval.isZero()) {
-			this.executor.execute(this::checkAndLog);
-		}
-		else {
-			var unused = this.executor.scheduleWithFixedDelay(this::checkAndLog, 0, this.interval.toMillis(),
-					TimeUnit.MILLISECONDS);
-		}
+		Assert.isTrue(!this.interval.isNegative(), "lock.assumptions.interval must not be negative");
+		checkIn(Duration.ZERO);
+	}
+
+	private void checkIn(Duration delay) {
+		this.executor.schedule(delay, () -> {
+			checkAndLog();
+			if (!this.interval.isZero()) {
+				checkIn(this.interval);
+			}
+		});
 	}
 
 	/**
@@ -239,7 +239,7 @@ public final class LockAssumptions implements LeaseParticipant, AutoCloseable, A
 	/** End the checks. */
 	@Override
 	public void close() {
-		this.executor.shutdownNow();
+		this.executor.abort();
 	}
 
 	/**

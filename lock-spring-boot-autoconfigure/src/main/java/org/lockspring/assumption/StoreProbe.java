@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 import org.lockspring.LockMode;
@@ -22,6 +21,8 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.Timeouts;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
@@ -105,8 +106,7 @@ public record StoreProbe(LockBackends backends, LockSettings settings) implement
 	}
 
 	private static <T> T await(CompletableFuture<T> answer) {
-		return answer.copy()
-			.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+		return Timeouts.limit(answer.copy(), TIMEOUT)
 			.exceptionallyCompose((ex) -> CompletableFuture.failedFuture((ex instanceof TimeoutException)
 					? new LockUnavailableException("No answer within " + TIMEOUT, ex, true) : ex))
 			.join();

@@ -23,6 +23,7 @@ import org.lockspring.core.LockShutdown;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.RenewalThreads;
 import org.lockspring.internal.boot.RedisAddress;
 import org.lockspring.internal.runtime.JmsProtection;
 import org.lockspring.internal.runtime.KafkaProtection;
@@ -42,8 +43,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.system.JavaVersion;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
@@ -55,7 +54,6 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.util.StringUtils;
 
 /**
@@ -153,33 +151,13 @@ public final class LockAutoConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnMissingBean(LockOperations.class)
 	LockTemplate distributedLockTemplate(LockBackends backends, LockSettings settings,
-			ObjectProvider<LeaseParticipant> participants, Environment environment, ApplicationEventPublisher events,
+			ObjectProvider<LeaseParticipant> participants, ApplicationEventPublisher events,
 			@Qualifier("lockRenewalExecutor") ObjectProvider<Executor> ownRenewals,
 			ObjectProvider<TemplateBackends> decorated) {
 		TemplateBackends own = decorated.getIfAvailable();
 		return new LockTemplate((own != null) ? own.decorator().apply(backends) : backends, settings,
-				participants.orderedStream().toList(),
-				ownRenewals.getIfAvailable(() -> threads("lock-renewal-", environment)), events::publishEvent);
-	}
-
-	/**
-	 * Create an executor, as for renewals. It is not a bean: in an application without
-	 * another {@code TaskExecutor}, Spring would use it for {@code @Async} methods, and
-	 * the renewals would wait for these methods. Idle threads end, also after shutdown.
-	 */
-	static Executor threads(String prefix, Environment environment) {
-		ThreadPoolTaskExecutor pool = new ThreadPoolTaskExecutor();
-		pool.setVirtualThreads(
-				JavaVersion.getJavaVersion().isEqualOrNewerThan(JavaVersion.TWENTY_ONE) && Binder.get(environment)
-					.bind("spring.threads.virtual.enabled", Boolean.class)
-					.orElseGet(() -> false));
-		pool.setThreadNamePrefix(prefix);
-		pool.setDaemon(true);
-		pool.setCorePoolSize(8);
-		pool.setAllowCoreThreadTimeOut(true);
-		pool.setKeepAliveSeconds(1);
-		pool.initialize();
-		return pool;
+				participants.orderedStream().toList(), ownRenewals.getIfAvailable(RenewalThreads::bounded),
+				events::publishEvent);
 	}
 
 	@Bean

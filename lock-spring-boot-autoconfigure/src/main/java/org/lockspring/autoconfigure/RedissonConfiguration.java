@@ -23,7 +23,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
@@ -60,7 +59,7 @@ class RedissonConfiguration implements AopInfrastructureBean {
 
 		@Bean
 		RedissonLocks distributedLockRedissonLocks(ObjectProvider<RedissonClient> clients, LockSettings settings,
-				LockRedissonProperties properties, BeanFactory beanFactory, Environment environment) {
+				LockRedissonProperties properties, BeanFactory beanFactory) {
 			RedissonClient client = clients.getIfUnique();
 			if (client == null) {
 				throw clients.stream().findAny().isEmpty()
@@ -70,7 +69,7 @@ class RedissonConfiguration implements AopInfrastructureBean {
 								"Mark the one that old instances use for their locks as @Primary");
 			}
 			return new RedissonLocks(client, settings.namespace(), properties.namePrefix(), properties.names(),
-					Reporter.of(beanFactory), LockAutoConfiguration.threads("lock-redisson-", environment));
+					Reporter.of(beanFactory));
 		}
 
 		@Bean

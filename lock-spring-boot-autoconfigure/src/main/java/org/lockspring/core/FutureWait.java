@@ -1,11 +1,12 @@
 package org.lockspring.core;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+
+import org.lockspring.internal.LibraryTimer;
 
 /**
  * The wait of a lock holder for one future. Nothing tells whose future that is, so a task
@@ -94,8 +95,7 @@ final class FutureWait implements Runnable {
 			return;
 		}
 		int turn = this.turns;
-		CompletableFuture.delayedExecutor(GRACE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
-			.execute(() -> graceEnded(turn));
+		var unused = LibraryTimer.schedule(TimeUnit.MILLISECONDS.toNanos(GRACE_MILLIS), () -> graceEnded(turn));
 	}
 
 	private synchronized void graceEnded(int turn) {

@@ -35,6 +35,8 @@ import org.lockspring.core.LockLine.Event;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StoredOwner;
 import org.lockspring.internal.Permits;
+import org.lockspring.internal.RenewalThreads;
+
 import org.springframework.core.log.LogMessage;
 
 /**
@@ -470,11 +472,16 @@ final class LockLines implements AutoCloseable {
 
 	private void renewLater(List<Effect.Renew> batch) {
 		try {
-			this.renewals.execute(() -> renew(batch));
+			renewalThreads(batch.get(0).attempt()).execute(() -> renew(batch));
 		}
 		catch (RuntimeException | Error ex) {
 			batch.forEach((request) -> renewed(request, this.scheduler.now(), null, ex));
 		}
+	}
+
+	private Executor renewalThreads(LockAttempt attempt) {
+		return (this.renewals instanceof RenewalThreads own && !backend(attempt).equals(this.backends.efficiency()))
+				? own.ofSecondStore() : this.renewals;
 	}
 
 	// Shutdown
@@ -577,6 +584,9 @@ final class LockLines implements AutoCloseable {
 	public void close() {
 		this.timer.close();
 		refuseWaiting();
+		if (this.renewals instanceof RenewalThreads own) {
+			own.close();
+		}
 	}
 
 	/** Refuse the waiting callers, because the application is shutting down. */

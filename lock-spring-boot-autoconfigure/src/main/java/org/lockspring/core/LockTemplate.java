@@ -24,11 +24,11 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.core.SectionRequest.Use;
 import org.lockspring.internal.FailureListener;
 import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.RenewalThreads;
 import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * Runs code under a lock, on any store. Thread-safe. A call enters only those locks again
@@ -69,7 +69,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	 * @param participants take part in the life of each lease, in this order
 	 */
 	public LockTemplate(LockBackends backends, LockSettings settings, List<? extends LeaseParticipant> participants) {
-		this(backends, settings, participants, new SimpleAsyncTaskExecutor("lock-renewal-"), (event) -> {
+		this(backends, settings, participants, RenewalThreads.unbounded(), (event) -> {
 		});
 	}
 

@@ -20,6 +20,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.Timeouts;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -64,7 +65,7 @@ final class ReactiveKeptLeases {
 		Duration waitTime = Objects.requireNonNull(request.waitTime());
 		Duration left = waitTime.minus(elapsed);
 		return Mono.fromFuture(turn, true)
-			.timeout(left.isNegative() ? Duration.ZERO : left,
+			.timeout(Mono.fromFuture(() -> Timeouts.after(left)),
 					Mono.error(() -> new LockNotAcquiredException(
 							"Lock %s was not obtained within %d ms: held by a concurrent branch of the same transaction"
 								.formatted(request.description(), waitTime.toMillis()),

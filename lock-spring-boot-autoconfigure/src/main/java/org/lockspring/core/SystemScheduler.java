@@ -1,55 +1,25 @@
 package org.lockspring.core;
 
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.LibraryThreads;
+import org.lockspring.internal.LibraryTimer;
 
 /** The clock of the JVM, and real threads. */
 final class SystemScheduler implements LockScheduler {
 
 	private static final Log logger = LogFactory.getLog(SystemScheduler.class);
 
-	/** How long the close waits for threads that are still at work. */
-	private static final long CLOSE_TIME = TimeUnit.MILLISECONDS.toNanos(500);
-
 	private final long start = System.nanoTime();
-
-	/** That of a request would keep the web application's class loader alive. */
-	private final @Nullable ClassLoader classLoader = Thread.currentThread().getContextClassLoader();
-
-	private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
 
 	/**
 	 * Not bounded: callers that want to release a lock must not queue behind callers that
-	 * want to acquire it. Threads end after 5 s without work.
+	 * want to acquire it.
 	 */
-	private final ThreadPoolExecutor pool = new ThreadPoolExecutor(0, Integer.MAX_VALUE, 5, TimeUnit.SECONDS,
-			new SynchronousQueue<>(), this::createThread);
-
-	/** Create a thread without the inheritable thread locals of the current caller. */
-	private Thread createThread(Runnable worker) {
-		Thread thread = new Thread(null, () -> {
-			this.threads.add(Thread.currentThread());
-			try {
-				worker.run();
-			}
-			finally {
-				this.threads.remove(Thread.currentThread());
-			}
-		}, "lock-wait", 0, false);
-		thread.setDaemon(true);
-		thread.setContextClassLoader(this.classLoader);
-		return thread;
-	}
+	private final LibraryThreads pool = LibraryThreads.unbounded("lock-wait");
 
 	@Override
 	public long now() {
@@ -70,11 +40,7 @@ final class SystemScheduler implements LockScheduler {
 
 	@Override
 	public Future<?> schedule(long delay, Runnable task) {
-		// Unlike a delayed executor, this leaves the queue of the JDK when it is
-		// cancelled
-		CompletableFuture<Boolean> due = new CompletableFuture<>();
-		var unused = due.thenRun(() -> execute(task));
-		return due.completeOnTimeout(true, delay, TimeUnit.NANOSECONDS);
+		return LibraryTimer.schedule(delay, this, task);
 	}
 
 	@Override
@@ -85,18 +51,7 @@ final class SystemScheduler implements LockScheduler {
 	/** Critical sections that outlive the close still get threads for their releases. */
 	@Override
 	public void close() {
-		this.pool.setKeepAliveTime(1, TimeUnit.NANOSECONDS);
-		long deadline = now() + CLOSE_TIME;
-		try {
-			for (Thread thread : this.threads) {
-				if (!thread.equals(Thread.currentThread())) {
-					TimeUnit.NANOSECONDS.timedJoin(thread, deadline - now());
-				}
-			}
-		}
-		catch (InterruptedException ex) {
-			Thread.currentThread().interrupt();
-		}
+		this.pool.close();
 	}
 
 }

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.cluster.Member;
@@ -15,6 +14,8 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Assumption;
+import org.lockspring.internal.Timeouts;
+
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -78,21 +79,15 @@ final class EtcdAssumptions {
 
 	/** Ask all members for their versions; empty if one does not answer. */
 	private Map<String, String> versions() {
-		List<Member> members = this.client.getClusterClient()
-			.listMember()
-			.orTimeout(this.timeout.toNanos(), TimeUnit.NANOSECONDS)
-			.join()
-			.getMembers();
+		List<Member> members = Timeouts.join(this.client.getClusterClient().listMember(), this.timeout).getMembers();
 		Map<String, CompletableFuture<String>> answers = new TreeMap<>();
 		for (Member member : members) {
 			String address = member.getClientURIs().isEmpty() ? member.getName()
 					: member.getClientURIs().get(0).toString();
-			answers.put(address,
-					this.client.getMaintenanceClient()
-						.statusMember(address)
-						.thenApply(StatusResponse::getVersion)
-						.completeOnTimeout("", this.timeout.toNanos(), TimeUnit.NANOSECONDS)
-						.exceptionally((ex) -> isDenial(ex) ? DENIED : ""));
+			answers.put(address, Timeouts
+				.orElse(this.client.getMaintenanceClient().statusMember(address).thenApply(StatusResponse::getVersion),
+						"", this.timeout)
+				.exceptionally((ex) -> isDenial(ex) ? DENIED : ""));
 		}
 		Map<String, String> versions = new TreeMap<>();
 		answers.forEach((address, answer) -> versions.put(address, answer.join()));

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -32,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.Timeouts;
+
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -113,9 +114,7 @@ final class EtcdRequests {
 	 * @return a stage that completes with {@code true} when there is no such lease
 	 */
 	CompletionStage<Boolean> revoke(long leaseId) {
-		return this.client.getLeaseClient()
-			.revoke(leaseId)
-			.orTimeout(this.timeout.toNanos(), TimeUnit.NANOSECONDS)
+		return Timeouts.limit(this.client.getLeaseClient().revoke(leaseId), this.timeout)
 			.handle((answer, ex) -> exists(ex))
 			.thenApply((existed) -> true);
 	}
@@ -236,7 +235,7 @@ final class EtcdRequests {
 	}
 
 	private <T> T await(CompletableFuture<T> answer) {
-		return answer.orTimeout(this.timeout.toNanos(), TimeUnit.NANOSECONDS).join();
+		return Timeouts.join(answer, this.timeout);
 	}
 
 }

@@ -1,7 +1,5 @@
 package org.lockspring.etcd;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -13,6 +11,7 @@ import io.etcd.jetcd.watch.WatchResponse;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.LibraryTimer;
 
 /**
  * Watches one key for its deletion. After a lost connection, the client continues the
@@ -29,7 +28,7 @@ final class EtcdWatch implements Watch.Listener {
 		.withRequireLeader(true)
 		.build();
 
-	private static final Executor later = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS);
+	private static final long REOPEN_PAUSE = TimeUnit.MILLISECONDS.toNanos(200);
 
 	private final Client client;
 
@@ -78,7 +77,7 @@ final class EtcdWatch implements Watch.Listener {
 	@Override
 	public void onCompleted() {
 		if (this.open.compareAndSet(true, false)) {
-			later.execute(this::open);
+			var unused = LibraryTimer.schedule(REOPEN_PAUSE, this::open);
 		}
 	}
 

@@ -4,16 +4,16 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.LibraryThreads;
+import org.lockspring.internal.LibraryTimer;
+
 import org.springframework.dao.DataAccessException;
 
 /**
@@ -32,16 +32,10 @@ final class BlockedRequests implements AutoCloseable {
 	private final AtomicInteger blocked = new AtomicInteger();
 
 	/** One thread, so that its retries never need more than one connection. */
-	private final ScheduledThreadPoolExecutor retries = new ScheduledThreadPoolExecutor(1, (task) -> {
-		Thread thread = new Thread(null, task, "lock-jdbc-retry", 0, false);
-		thread.setDaemon(true);
-		return thread;
-	});
+	private final LibraryThreads retries = LibraryThreads.atMost(1, "lock-jdbc-retry");
 
 	BlockedRequests(Duration timeout) {
 		this.timeout = timeout.toNanos();
-		this.retries.setKeepAliveTime(1, TimeUnit.SECONDS);
-		this.retries.allowCoreThreadTimeOut(true);
 	}
 
 	/**
@@ -114,7 +108,7 @@ final class BlockedRequests implements AutoCloseable {
 			CompletableFuture<T> response) {
 		Runnable retry = () -> {
 			try {
-				if (isOverdue(start) || this.retries.isShutdown()) {
+				if (isOverdue(start) || this.retries.isClosed()) {
 					response.completeExceptionally(latest);
 				}
 				else {
@@ -130,12 +124,8 @@ final class BlockedRequests implements AutoCloseable {
 				}
 			}
 		};
-		try {
-			Future<?> unused = this.retries.schedule(retry, pause(start), TimeUnit.NANOSECONDS);
-		}
-		catch (RejectedExecutionException ex) {
-			response.completeExceptionally(latest);
-		}
+		// Also after the close, because a caller waits for the response
+		Future<?> unused = LibraryTimer.schedule(pause(start), this.retries, retry);
 	}
 
 	private boolean isOverdue(long start) {
@@ -151,7 +141,7 @@ final class BlockedRequests implements AutoCloseable {
 	/** Let the pending requests fail instead of being retried. */
 	@Override
 	public void close() {
-		this.retries.shutdown();
+		this.retries.close();
 	}
 
 }

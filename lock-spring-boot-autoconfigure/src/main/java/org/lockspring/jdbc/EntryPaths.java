@@ -10,10 +10,6 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -25,6 +21,8 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.internal.LibraryThreads;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Risk;
@@ -60,12 +58,7 @@ final class EntryPaths {
 	private final Map<Location, Finding> findings = new ConcurrentHashMap<>();
 
 	/** Its thread inherits no thread locals, and ends when it is idle. */
-	private final Executor withoutContext = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS,
-			new LinkedBlockingQueue<>(), (task) -> {
-				Thread thread = new Thread(null, task, "lock-jdbc-path", 0, false);
-				thread.setDaemon(true);
-				return thread;
-			});
+	private final LibraryThreads withoutContext = LibraryThreads.atMost(1, "lock-jdbc-path");
 
 	EntryPaths(DataSource dataSource, EntryPath direct, Duration timeout) {
 		this.dataSource = dataSource;
@@ -93,7 +86,7 @@ final class EntryPaths {
 		return (finding != null) ? finding.path() : null;
 	}
 
-	Executor withoutContext() {
+	LibraryThreads withoutContext() {
 		return this.withoutContext;
 	}
 
@@ -128,11 +121,9 @@ final class EntryPaths {
 		// Only the first search may use up the lease
 		long patience = Math.min(this.timeout.toNanos(),
 				(known != null) ? attempt.ttl().toNanos() / 3 : Long.MAX_VALUE);
-		BooleanSupplier found = () -> CompletableFuture
-			.supplyAsync(() -> isDue(location) ? search(location, paths, exists) : of(attempt) != null,
-					this.withoutContext)
-			.orTimeout(patience, TimeUnit.NANOSECONDS)
-			.join();
+		BooleanSupplier found = () -> Timeouts.join(CompletableFuture.supplyAsync(
+				() -> isDue(location) ? search(location, paths, exists) : of(attempt) != null, this.withoutContext),
+				Duration.ofNanos(patience));
 		try {
 			// An outage or an expired entry would affect this thread too
 			for (int searches = 0; searches < 2; searches++) {

@@ -315,6 +315,9 @@ final class LockTable {
 
 	void close() {
 		this.blocked.close();
+		if (this.paths != null) {
+			this.paths.withoutContext().close();
+		}
 	}
 
 	private String limitWait(JdbcSession session, String sql) {

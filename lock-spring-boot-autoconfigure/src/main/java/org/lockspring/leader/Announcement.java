@@ -4,11 +4,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.util.ReflectionUtils;
@@ -179,8 +181,9 @@ final class Announcement {
 	private void awaitAtMost(CompletableFuture<?> awaited, Duration timeout) {
 		if (!awaited.isDone()) {
 			CompletableFuture<Void> elapsed = new CompletableFuture<>();
-			this.timer.schedule(timeout.toNanos(), () -> elapsed.complete(null));
+			Future<?> alarm = this.timer.schedule(timeout.toNanos(), () -> elapsed.complete(null));
 			CompletableFuture.anyOf(awaited, elapsed).join();
+			alarm.cancel(false);
 		}
 	}
 

@@ -3,6 +3,7 @@ package org.lockspring.leader;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.commons.logging.Log;
@@ -44,7 +45,8 @@ final class Campaign {
 	 */
 	static Campaign begin(String name, Duration timeout, LeaderTimer timer) {
 		Campaign campaign = new Campaign(name, timeout, timer);
-		timer.schedule(timeout.toNanos(), () -> campaign.decide(false));
+		Future<?> alarm = timer.schedule(timeout.toNanos(), () -> campaign.decide(false));
+		var unused = campaign.decidedInTime.thenRun(() -> alarm.cancel(false));
 		return campaign;
 	}
 

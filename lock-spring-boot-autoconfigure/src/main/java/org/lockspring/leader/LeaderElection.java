@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.commons.logging.Log;
@@ -22,6 +23,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
@@ -113,6 +115,8 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	private int calls;
 
 	private long endedCalls;
+
+	private @Nullable Future<?> withdrawal;
 
 	/** {@code null} unless this instance stands. */
 	private volatile @Nullable Campaign campaign;
@@ -336,7 +340,16 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	private synchronized void endCall() {
 		this.calls--;
 		long ended = ++this.endedCalls;
-		this.timer.schedule(LINGER.toNanos(), () -> withdrawUnlessCalledSince(ended));
+		cancelWithdrawal();
+		if (this.campaign != null) {
+			this.withdrawal = this.timer.schedule(LINGER.toNanos(), () -> withdrawUnlessCalledSince(ended));
+		}
+	}
+
+	private synchronized void cancelWithdrawal() {
+		if (this.withdrawal != null) {
+			this.withdrawal.cancel(false);
+		}
 	}
 
 	private synchronized void withdrawUnlessCalledSince(long ended) {
@@ -429,6 +442,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 	}
 
 	private synchronized void endCampaign() {
+		cancelWithdrawal();
 		Campaign stopped = this.campaign;
 		this.campaign = null;
 		if (stopped != null) {

@@ -1,8 +1,9 @@
 package org.lockspring.leader;
 
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
+
+import org.lockspring.internal.LibraryTimer;
 
 /**
  * The timer of an election. It must use the same clock as the template, so tests replace
@@ -10,12 +11,12 @@ import java.util.concurrent.TimeUnit;
  */
 interface LeaderTimer {
 
-	/** The timer of the JVM. */
+	/** The timer of the library. */
 	LeaderTimer SYSTEM = new LeaderTimer() {
 
 		@Override
-		public void schedule(long delay, Runnable task) {
-			CompletableFuture.delayedExecutor(delay, TimeUnit.NANOSECONDS, Runnable::run).execute(task);
+		public Future<?> schedule(long delay, Runnable task) {
+			return LibraryTimer.schedule(delay, task);
 		}
 
 		@Override
@@ -28,8 +29,9 @@ interface LeaderTimer {
 	/**
 	 * Run a task later. The task must not block.
 	 * @param delay in nanoseconds
+	 * @return cancels the task, so that it keeps no thread alive
 	 */
-	void schedule(long delay, Runnable task);
+	Future<?> schedule(long delay, Runnable task);
 
 	void sleep(Duration duration) throws InterruptedException;
 

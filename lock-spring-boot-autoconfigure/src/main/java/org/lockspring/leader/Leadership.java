@@ -2,7 +2,9 @@ package org.lockspring.leader;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.core.ManagedLease;
 
 /**
@@ -29,6 +31,8 @@ final class Leadership {
 
 	private volatile Duration absence = Duration.ZERO;
 
+	private @Nullable Future<?> alarm;
+
 	private Leadership(ManagedLease lease, LeaderTimer timer) {
 		this.lease = lease;
 		this.timer = timer;
@@ -49,8 +53,20 @@ final class Leadership {
 		if (remaining <= currentMargin) {
 			end();
 		}
-		else if (!this.end.isDone()) {
-			this.timer.schedule(remaining - currentMargin, this::watch);
+		else {
+			watchIn(remaining - currentMargin);
+		}
+	}
+
+	private synchronized void watchIn(long delay) {
+		if (!this.end.isDone()) {
+			this.alarm = this.timer.schedule(delay, this::watch);
+		}
+	}
+
+	private synchronized void stopWatching() {
+		if (this.alarm != null) {
+			this.alarm.cancel(false);
 		}
 	}
 
@@ -72,6 +88,7 @@ final class Leadership {
 	void end() {
 		this.end.complete(null);
 		this.work.end();
+		stopWatching();
 	}
 
 	/** End the leadership, and leave the next election to others for a while. */

@@ -3,13 +3,12 @@ package org.lockspring.once;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.LibraryThreads;
 
 /**
  * Looks for missed periods in the background, whenever a period ends.
@@ -23,18 +22,14 @@ final class MissedRuns implements AutoCloseable {
 
 	private static final Duration RETRY = Duration.ofMinutes(1);
 
-	private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, (task) -> {
-		Thread thread = new Thread(task, "lock-missed-runs");
-		thread.setDaemon(true);
-		return thread;
-	});
+	private final LibraryThreads executor = LibraryThreads.atMost(1, "lock-missed-runs");
 
 	/**
 	 * Run a check now, and again whenever it asks for it.
 	 * @param check returns the time until it is needed again; zero for never
 	 */
 	void watch(String description, Supplier<Duration> check) {
-		this.executor.execute(() -> run(description, check));
+		this.executor.schedule(Duration.ZERO, () -> run(description, check));
 	}
 
 	/** Run a task until the database has answered it. */
@@ -53,15 +48,14 @@ final class MissedRuns implements AutoCloseable {
 		catch (LockUnavailableException ex) {
 			logger.debug("Missed runs of lock " + description + " cannot be found", ex);
 		}
-		if (!pause.isZero() && !this.executor.isShutdown()) {
-			var unused = this.executor.schedule(() -> run(description, check), pause.toMillis() + 1,
-					TimeUnit.MILLISECONDS);
+		if (!pause.isZero()) {
+			this.executor.schedule(pause.plusMillis(1), () -> run(description, check));
 		}
 	}
 
 	@Override
 	public void close() {
-		this.executor.shutdownNow();
+		this.executor.abort();
 	}
 
 }

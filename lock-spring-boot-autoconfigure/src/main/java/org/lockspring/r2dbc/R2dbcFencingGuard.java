@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
@@ -17,13 +18,15 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
+import reactor.core.publisher.Mono;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.r2dbc.connection.lookup.AbstractRoutingConnectionFactory;
-import reactor.core.publisher.Mono;
 
 /**
  * Guards a database that the application uses through R2DBC. It has the same table
@@ -211,7 +214,9 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 			.usingWhen(Mono.defer(() -> Mono.from(this.connectionFactory.create())).map(TransactionConnection::new),
 					(connection) -> connection.run(() -> statements.apply(connection.get())),
 					(connection) -> connection.end().then(Mono.defer(() -> Mono.from(connection.get().close()))))
-			.timeout(this.claimTimeout)
+			.timeout(Mono.fromFuture(() -> Timeouts.after(this.claimTimeout)),
+					Mono.error(
+							() -> new TimeoutException("No response within " + this.claimTimeout.toMillis() + " ms")))
 			.onErrorMap(Exception.class, (ex) -> translate(resource, ex));
 	}
 

@@ -16,6 +16,9 @@ import io.lettuce.core.cluster.api.async.RedisClusterAsyncCommands;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.Timeouts;
+
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.ReturnType;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
@@ -80,20 +83,23 @@ final class LettuceCommands extends LockCommands {
 
 	private <T extends @Nullable Object> CompletableFuture<T> withTimeout(RedisFuture<T> answer) {
 		CompletableFuture<T> future = answer.toCompletableFuture();
-		return (this.timeoutMillis > 0) ? future.orTimeout(this.timeoutMillis, TimeUnit.MILLISECONDS) : future;
+		return (this.timeoutMillis > 0) ? Timeouts.limit(future, Duration.ofMillis(this.timeoutMillis)) : future;
 	}
 
 	/** The factory may connect or send a PING, which its own event loop cannot await. */
 	@Override
 	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
 		boolean mayBlock = this.reusable ? !isOpen(this.shared) : this.connectionFactory.getValidateConnection();
-		return mayBlock ? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get) : command.get();
+		return mayBlock
+				? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get, LibraryTimer::execute)
+				: command.get();
 	}
 
 	@Override
 	<T> CompletableFuture<T> after(long pause, Supplier<CompletableFuture<T>> command) {
-		return CompletableFuture.completedFuture(command)
-			.thenComposeAsync(Supplier::get, CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS));
+		return CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get, (task) -> {
+			var unused = LibraryTimer.schedule(TimeUnit.MILLISECONDS.toNanos(pause), task);
+		});
 	}
 
 	private static boolean isOpen(@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands) {
@@ -138,7 +144,7 @@ final class LettuceCommands extends LockCommands {
 				logger.warn("Redis is a replica that accepts no writes. The shared connection is opened again, "
 						+ "because its address may belong to another server now");
 				this.connectionFactory.resetConnection();
-			});
+			}, LibraryTimer::execute);
 		}
 	}
 

@@ -1,7 +1,7 @@
 package org.lockspring.redis;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 import io.lettuce.core.AbstractRedisAsyncCommands;
 import io.lettuce.core.RedisChannelHandler;
@@ -13,6 +13,8 @@ import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.masterreplica.StatefulRedisMasterReplicaConnection;
 import io.lettuce.core.protocol.ProtocolVersion;
+import org.lockspring.internal.Timeouts;
+
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -61,8 +63,9 @@ final class LettuceProbe {
 		CompletableFuture<?> time = connection.async().time().toCompletableFuture();
 		try {
 			long timeout = connection.getTimeout().toMillis();
-			return CompletableFuture.anyOf(time, closed)
-				.orTimeout((timeout > 0) ? timeout : Long.MAX_VALUE, TimeUnit.MILLISECONDS)
+			return Timeouts
+				.limit(CompletableFuture.anyOf(time, closed),
+						Duration.ofMillis((timeout > 0) ? timeout : Long.MAX_VALUE))
 				.handle((answer, ex) -> (ex == null) ? closed.isDone()
 						: !(ex.getCause() instanceof RedisCommandExecutionException))
 				.join();

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,8 +32,11 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.LibraryThreads;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.redis.RedlockRound.Result;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
@@ -75,7 +77,7 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 
 	private final Reporter reporter = new Reporter();
 
-	private volatile boolean closed;
+	private final LibraryThreads releases = LibraryThreads.atMost(1, "lock-redlock-release");
 
 	/**
 	 * Create a backend and connect to the servers that are up.
@@ -199,9 +201,7 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 			return CompletableFuture.completedFuture(busy);
 		}
 		long pause = ThreadLocalRandom.current().nextLong(number * MAX_PAUSE);
-		return CompletableFuture.completedFuture(number + 1)
-			.thenComposeAsync((next) -> acquire(attempt, next),
-					CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS));
+		return Timeouts.after(Duration.ofNanos(pause)).thenCompose((due) -> acquire(attempt, number + 1));
 	}
 
 	/**
@@ -253,12 +253,11 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 		if (!this.pendingReleases.tryAcquire()) {
 			return;
 		}
-		CompletableFuture.delayedExecutor(RELEASE_PAUSE, TimeUnit.MILLISECONDS).execute(() -> {
-			var unused = release(node, attempt, owner)
-				.orTimeout(this.settings.nodeTimeout().toMillis(), TimeUnit.MILLISECONDS)
+		this.releases.schedule(Duration.ofMillis(RELEASE_PAUSE), () -> {
+			var unused = Timeouts.limit(release(node, attempt, owner), this.settings.nodeTimeout())
 				.whenComplete((deleted, ex) -> {
 					this.pendingReleases.release();
-					if ((ex != null || deleted <= 0) && end - System.nanoTime() > 0 && !this.closed) {
+					if ((ex != null || deleted <= 0) && end - System.nanoTime() > 0) {
 						releaseLater(node, attempt, owner, end);
 					}
 				});
@@ -317,10 +316,9 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 		for (RedlockNode node : this.nodes.all()) {
 			try {
 				request
-					.apply(new EntryReader((cursor, pattern) -> node
-						.run(LockScript.read(cursor), new String[] { key }, cursor, pattern)
-						.orTimeout(READ_TIMEOUT, TimeUnit.MILLISECONDS)
-						.join()))
+					.apply(new EntryReader((cursor, pattern) -> Timeouts.join(
+							node.run(LockScript.read(cursor), new String[] { key }, cursor, pattern),
+							Duration.ofMillis(READ_TIMEOUT))))
 					.forEach((entry) -> entries
 						.computeIfAbsent(List.of(entry.name(), entry.owner()), (lock) -> new ArrayList<>())
 						.add(entry));
@@ -416,7 +414,7 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 		Properties settings = new Properties();
 		for (RedlockNode node : this.nodes.all()) {
 			try {
-				Converters.toProperties(node.info().orTimeout(READ_TIMEOUT, TimeUnit.MILLISECONDS).join())
+				Converters.toProperties(Timeouts.join(node.info(), Duration.ofMillis(READ_TIMEOUT)))
 					.forEach((name, value) -> settings.put(node.address() + "." + name, value));
 			}
 			catch (RuntimeException ex) {
@@ -429,8 +427,8 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 
 	@Override
 	public void close() {
-		this.closed = true;
 		this.nodes.close();
+		this.releases.close();
 	}
 
 }

@@ -26,7 +26,9 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.redis.RedlockNode.Connection;
+
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -116,10 +118,7 @@ final class RedlockNodes {
 	}
 
 	private static void await(List<? extends CompletableFuture<?>> futures, Duration timeout) {
-		CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
-			.handle((result, ex) -> true)
-			.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
-			.join();
+		Timeouts.await(CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new)), timeout);
 	}
 
 	private void report(List<String> missing) {
@@ -137,7 +136,7 @@ final class RedlockNodes {
 
 	/** Check the server behind a new connection and return its run id. */
 	CompletableFuture<String> admit(RedlockNode node, StatefulRedisConnection<String, String> redis) {
-		return join(node, redis, this.quarantine).orTimeout(this.connectTimeout.toMillis(), TimeUnit.MILLISECONDS)
+		return Timeouts.limit(join(node, redis, this.quarantine), this.connectTimeout)
 			.thenApply((answer) -> check(node, answer));
 	}
 

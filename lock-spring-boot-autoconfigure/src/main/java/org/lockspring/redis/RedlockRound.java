@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.Timeouts;
 
 /**
  * One request to several servers in parallel. A server agrees with a positive answer,
@@ -52,7 +52,7 @@ final class RedlockRound {
 			var unused = request.apply(node).whenComplete((answer, ex) -> round.answered(node, answer, ex));
 		}
 		// All servers share one timer, because a timer costs as much as a request
-		var unused = round.complete.copy().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).exceptionally((ex) -> {
+		var unused = Timeouts.limit(round.complete.copy(), timeout).exceptionally((ex) -> {
 			for (RedlockNode node : round.pending) {
 				// Otherwise, the connection that is closed here would be the reason
 				round.record(node, null, ex);
@@ -104,8 +104,8 @@ final class RedlockRound {
 	 * long again as it has taken.
 	 */
 	CompletableFuture<Result> result() {
-		return this.decided.thenCompose((result) -> result.enough() ? this.decided : this.complete.copy()
-			.completeOnTimeout(result, System.nanoTime() - this.startedAt, TimeUnit.NANOSECONDS));
+		return this.decided.thenCompose((result) -> result.enough() ? this.decided
+				: Timeouts.orElse(this.complete.copy(), result, Duration.ofNanos(System.nanoTime() - this.startedAt)));
 	}
 
 	/** Return the positive answers, including those after the decision or the timeout. */

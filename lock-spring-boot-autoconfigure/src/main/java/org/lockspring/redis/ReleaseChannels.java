@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockBackend.Subscription;
+import org.lockspring.internal.LibraryThreads;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+
 import org.springframework.data.redis.connection.Message;
 import org.springframework.data.redis.connection.MessageListener;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -51,7 +51,7 @@ final class ReleaseChannels {
 	private final Map<String, Channel> channels = new ConcurrentHashMap<>();
 
 	/** Only this thread changes the container, which blocks until Redis has answered. */
-	private final ScheduledThreadPoolExecutor executor;
+	private final LibraryThreads executor = LibraryThreads.atMost(1, "lock-redis-signals");
 
 	private final Container container = new Container();
 
@@ -68,7 +68,6 @@ final class ReleaseChannels {
 		this.linger = linger;
 		CustomizableThreadFactory threads = new CustomizableThreadFactory("lock-redis-signals-");
 		threads.setDaemon(true);
-		this.executor = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
 		this.container.setConnectionFactory((connectionFactory instanceof JedisConnectionFactory)
 				? new JedisSubscriptions(connectionFactory) : connectionFactory);
 		this.container.setTaskExecutor(Runnable::run);
@@ -115,7 +114,7 @@ final class ReleaseChannels {
 	 * @return {@code null} if the user may not subscribe
 	 */
 	@Nullable Subscription subscribe(String name, Runnable listener) {
-		if (!this.canSubscribe || this.executor.isShutdown()) {
+		if (!this.canSubscribe || this.executor.isClosed()) {
 			return null;
 		}
 		Object id = new Object();
@@ -163,7 +162,7 @@ final class ReleaseChannels {
 		}
 		if (needed && this.canSubscribe) {
 			Duration delay = channel.subscribed ? this.linger : RETRY_INTERVAL;
-			var unused = this.executor.schedule(() -> maintain(channel), delay.toNanos(), TimeUnit.NANOSECONDS);
+			this.executor.schedule(delay, () -> maintain(channel));
 		}
 	}
 
@@ -202,16 +201,14 @@ final class ReleaseChannels {
 	 */
 	void disconnect() {
 		this.channels.clear();
-		CompletableFuture.runAsync(() -> this.container.setMessageListeners(Map.of()), this.executor)
-			.handle((result, ex) -> true)
-			.completeOnTimeout(false, 1, TimeUnit.SECONDS)
-			.join();
+		Timeouts.await(CompletableFuture.runAsync(() -> this.container.setMessageListeners(Map.of()), this.executor),
+				Duration.ofSeconds(1));
 	}
 
 	void close() {
-		if (!this.executor.isShutdown()) {
+		if (!this.executor.isClosed()) {
 			disconnect();
-			this.executor.shutdownNow();
+			this.executor.abort();
 		}
 	}
 

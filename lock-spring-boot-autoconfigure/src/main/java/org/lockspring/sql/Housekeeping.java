@@ -1,15 +1,12 @@
 package org.lockspring.sql;
 
 import java.time.Duration;
-import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.lockspring.internal.LibraryThreads;
 
 /**
  * Runs a cleanup about once an hour. Public for the packages {@code jdbc} and
@@ -25,7 +22,7 @@ public final class Housekeeping implements AutoCloseable {
 
 	private final Runnable cleaning;
 
-	private final ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+	private final LibraryThreads scheduler = LibraryThreads.atMost(1, "lock-jdbc-cleanup");
 
 	private final AtomicBoolean begun = new AtomicBoolean();
 
@@ -35,11 +32,6 @@ public final class Housekeeping implements AutoCloseable {
 	 */
 	public Housekeeping(Runnable cleaning) {
 		this.cleaning = cleaning;
-		this.scheduler.setThreadNamePrefix("lock-jdbc-");
-		this.scheduler.setDaemon(true);
-		this.scheduler.setAwaitTerminationSeconds(1);
-		this.scheduler.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
-		this.scheduler.initialize();
 	}
 
 	/**
@@ -48,10 +40,15 @@ public final class Housekeeping implements AutoCloseable {
 	 */
 	public void begin() {
 		if (!this.begun.get() && this.begun.compareAndSet(false, true)) {
-			long first = ThreadLocalRandom.current().nextLong(INTERVAL);
-			Future<?> unused = this.scheduler.getScheduledThreadPoolExecutor()
-				.scheduleWithFixedDelay(this::clean, first, INTERVAL, TimeUnit.MILLISECONDS);
+			cleanIn(ThreadLocalRandom.current().nextLong(INTERVAL));
 		}
+	}
+
+	private void cleanIn(long millis) {
+		this.scheduler.schedule(Duration.ofMillis(millis), () -> {
+			clean();
+			cleanIn(INTERVAL);
+		});
 	}
 
 	/** Run the cleanup on the calling thread, if the schedule has started. */
@@ -77,7 +74,7 @@ public final class Housekeeping implements AutoCloseable {
 	/** Stop the schedule. Waits up to 1 s for a cleanup that is running. */
 	@Override
 	public void close() {
-		this.scheduler.shutdown();
+		this.scheduler.abort();
 	}
 
 }

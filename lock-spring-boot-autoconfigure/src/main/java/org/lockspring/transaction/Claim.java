@@ -1,5 +1,6 @@
 package org.lockspring.transaction;
 
+import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -7,7 +8,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -18,6 +18,7 @@ import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.internal.transaction.CheckingGuard;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.internal.transaction.TerminableClaim;
@@ -311,7 +312,7 @@ final class Claim {
 			return true;
 		}
 		try {
-			repeated.copy().orTimeout(MAX_WAIT, TimeUnit.SECONDS).join();
+			Timeouts.join(repeated.copy(), Duration.ofSeconds(MAX_WAIT));
 			return true;
 		}
 		catch (CompletionException ex) {
@@ -345,7 +346,7 @@ final class Claim {
 	}
 
 	private static boolean isBusy(CompletableFuture<Void> repeated) {
-		return repeated.handle((done, failure) -> false).completeOnTimeout(true, BUSY, TimeUnit.MILLISECONDS).join();
+		return !Timeouts.await(repeated, Duration.ofMillis(BUSY));
 	}
 
 	/**

@@ -62,6 +62,12 @@ final class ZooKeeperConnection {
 		return this.session;
 	}
 
+	synchronized void rest() {
+		if (this.session != null) {
+			this.session.rest();
+		}
+	}
+
 	/**
 	 * Send requests for a lock and wait for the answers. Without a connection, this
 	 * method sends nothing: the client would queue the requests until nobody waits for

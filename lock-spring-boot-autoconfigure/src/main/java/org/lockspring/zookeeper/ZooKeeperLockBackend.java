@@ -23,9 +23,11 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.LibraryTimer;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
@@ -253,10 +255,13 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 	}
 
 	/**
-	 * Do nothing: this backend owns no threads, and the client belongs to its creator.
+	 * Stop the heartbeats, which otherwise end with the client. The client belongs to its
+	 * creator, and stays open.
 	 */
 	@Override
 	public void close() {
+		this.connection.rest();
+		LibraryTimer.endIfIdle();
 	}
 
 }

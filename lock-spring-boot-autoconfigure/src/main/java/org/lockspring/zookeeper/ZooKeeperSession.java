@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -23,6 +24,8 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.Timeouts;
 
 /**
  * One session of ZooKeeper's client. Its nodes end with it. ZooKeeper carries out the
@@ -41,6 +44,9 @@ final class ZooKeeperSession {
 
 	/** When the latest request was sent that the leader has answered. */
 	private final AtomicLong contactAt = new AtomicLong(System.nanoTime() - Duration.ofDays(1).toNanos());
+
+	/** {@code null} after {@link #rest()}. */
+	private volatile @Nullable Future<?> heartbeat;
 
 	ZooKeeperSession(ZooKeeper zooKeeper, Duration timeout) {
 		this.zooKeeper = zooKeeper;
@@ -75,16 +81,31 @@ final class ZooKeeperSession {
 
 	/**
 	 * Ask the leader for an answer six times per session time-out. The renewals of a long
-	 * ttl come too seldom to show that the session lives. This method does not block, so
-	 * it can run on the timer thread.
+	 * ttl come too seldom to show that the session lives.
 	 */
-	private void keepContact() {
+	private synchronized void keepContact() {
+		rest();
 		if (isConnected()) {
 			sync();
 		}
 		if (this.zooKeeper.getState().isAlive()) {
 			long pause = Math.max(MIN_PAUSE, this.zooKeeper.getSessionTimeout() / 6);
-			CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS, Runnable::run).execute(this::keepContact);
+			this.heartbeat = LibraryTimer.schedule(TimeUnit.MILLISECONDS.toNanos(pause), this::beat);
+		}
+	}
+
+	private synchronized void beat() {
+		if (this.heartbeat != null) {
+			keepContact();
+		}
+	}
+
+	/** Send no heartbeats until the next node is created. */
+	synchronized void rest() {
+		Future<?> next = this.heartbeat;
+		this.heartbeat = null;
+		if (next != null) {
+			next.cancel(false);
 		}
 	}
 
@@ -109,6 +130,9 @@ final class ZooKeeperSession {
 	 * @return the id of the transaction
 	 */
 	long create(String path, String owner, List<ACL> acl) throws KeeperException {
+		if (this.heartbeat == null) {
+			keepContact();
+		}
 		long sentAt = System.nanoTime();
 		CompletableFuture<Stat> answer = new CompletableFuture<>();
 		this.zooKeeper.create(path, bytes(owner), acl, CreateMode.EPHEMERAL,
@@ -236,7 +260,7 @@ final class ZooKeeperSession {
 	/** Wait for an answer, but not longer than the time-out. */
 	<T> T await(CompletionStage<T> answer) throws KeeperException {
 		try {
-			return answer.toCompletableFuture().orTimeout(this.timeout.toNanos(), TimeUnit.NANOSECONDS).join();
+			return Timeouts.join(answer.toCompletableFuture(), this.timeout);
 		}
 		catch (CompletionException ex) {
 			if (ex.getCause() instanceof KeeperException cause) {

@@ -113,8 +113,9 @@ class LockStormTests {
 		return Thread.getAllStackTraces()
 			.keySet()
 			.stream()
-			// Other tests in this JVM may still use threads for waiting
-			.filter((thread) -> thread.getName().startsWith("lock-") && !thread.getName().startsWith("lock-wait"))
+			// Other tests in this JVM may still use the timer and threads for waiting
+			.filter((thread) -> thread.getName().startsWith("lock-")
+					&& !thread.getName().matches("lock-(wait|timer|task)"))
 			.collect(Collectors.toSet());
 	}
 
@@ -142,8 +143,8 @@ class LockStormTests {
 			this.template.close();
 			this.backend.close();
 			this.connections.destroy();
-			ThreadPoolExecutor threads = (ThreadPoolExecutor) ReflectionTestUtils.getField(this.template.scheduler(),
-					"pool");
+			ThreadPoolExecutor threads = (ThreadPoolExecutor) ReflectionTestUtils
+				.getField(ReflectionTestUtils.getField(this.template.scheduler(), "pool"), "pool");
 			await().until(() -> threads.getPoolSize() == 0);
 		}
 

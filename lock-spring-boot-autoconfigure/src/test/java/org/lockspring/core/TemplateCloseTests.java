@@ -36,8 +36,9 @@ class TemplateCloseTests {
 	void idleThreadsEndWithTheTemplate() {
 		LockTemplate template = new LockTemplate(this.store, LongTtl.settings("app"));
 		// Otherwise, the thread would also end by itself
-		((ThreadPoolExecutor) ReflectionTestUtils.getField(template.scheduler(), "pool")).setKeepAliveTime(1,
-				TimeUnit.HOURS);
+		((ThreadPoolExecutor) ReflectionTestUtils.getField(ReflectionTestUtils.getField(template.scheduler(), "pool"),
+				"pool"))
+			.setKeepAliveTime(1, TimeUnit.HOURS);
 		Thread thread = threadOf(template);
 		template.close();
 		await().until(() -> !thread.isAlive());

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 
 import org.lockspring.LockRequest;
@@ -65,8 +66,8 @@ final class VirtualCandidate implements LeaderTimer, AutoCloseable {
 	}
 
 	@Override
-	public void schedule(long delay, Runnable task) {
-		var unused = this.time.schedule(delay, task);
+	public Future<?> schedule(long delay, Runnable task) {
+		return this.time.schedule(delay, task);
 	}
 
 	@Override

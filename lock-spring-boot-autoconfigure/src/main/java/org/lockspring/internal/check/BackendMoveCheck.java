@@ -1,10 +1,5 @@
 package org.lockspring.internal.check;
 
-import org.lockspring.internal.check.TraceSource.Search;
-import org.lockspring.internal.check.TraceSource.Trace;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -14,19 +9,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.check.TraceSource.Search;
+import org.lockspring.internal.check.TraceSource.Trace;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
@@ -91,7 +93,7 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 	public void destroy() {
 		CompletableFuture<?> search = this.running.get();
 		if (search != null) {
-			await(search, CONNECTION_WAIT);
+			Timeouts.await(search, CONNECTION_WAIT);
 		}
 	}
 
@@ -130,8 +132,8 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 				return Optional.empty();
 			});
 		// The start does not wait for a warning
-		if (this.reporter.isFailing() && await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
-				&& await(found, searches.get(0).timeout())) {
+		if (this.reporter.isFailing() && Timeouts.await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
+				&& Timeouts.await(found, searches.get(0).timeout())) {
 			found.join().ifPresent((trace) -> finding.accept(trace, true));
 		}
 		else {
@@ -140,12 +142,6 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 			CompletableFuture<?> earlier = this.running.get();
 			this.running.set((earlier != null) ? CompletableFuture.allOf(earlier, late) : late);
 		}
-	}
-
-	private static boolean await(CompletableFuture<?> future, Duration timeout) {
-		return future.thenApply((result) -> true)
-			.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
-			.join();
 	}
 
 	private Report describe(Trace trace, Map<LockMode, String> chosen) {

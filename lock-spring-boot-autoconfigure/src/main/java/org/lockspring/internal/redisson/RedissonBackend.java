@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
@@ -22,6 +21,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.internal.LibraryThreads;
 import org.lockspring.internal.place.EntryPair;
 import org.redisson.api.RedissonClient;
 
@@ -46,9 +46,9 @@ final class RedissonBackend implements LockBackend {
 
 	private final RedissonNames names;
 
-	private final Executor blocking;
+	private final LibraryThreads blocking;
 
-	RedissonBackend(LockBackend store, RedissonClient client, RedissonNames names, Executor blocking) {
+	RedissonBackend(LockBackend store, RedissonClient client, RedissonNames names, LibraryThreads blocking) {
 		this.store = store;
 		this.client = client;
 		this.names = names;

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -14,6 +13,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.LibraryThreads;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.place.EntryPair;
 import org.redisson.RedissonObject;
@@ -80,10 +80,10 @@ final class RedissonHold implements LockEntry {
 	 */
 	private final CommandAsyncExecutor commands;
 
-	private final Executor blocking;
+	private final LibraryThreads blocking;
 
 	/** Create a holder that holds nothing yet, for the tenant of the calling thread. */
-	RedissonHold(RedissonClient client, String name, Executor blocking) {
+	RedissonHold(RedissonClient client, String name, LibraryThreads blocking) {
 		// No other holder may use this object, because it remembers a lease time
 		this.lock = client.getLock(name);
 		this.otherKinds = List.of(client.getReadWriteLock(name).writeLock(), client.getFairLock(name));
@@ -178,8 +178,7 @@ final class RedissonHold implements LockEntry {
 	private void withdraw(Duration pause, Duration ttl) {
 		var unused = release().whenComplete((found, ex) -> {
 			if (found != Ownership.HELD && pause.compareTo(ttl) < 0) {
-				CompletableFuture.delayedExecutor(pause.toMillis(), TimeUnit.MILLISECONDS, this.blocking)
-					.execute(() -> withdraw(pause.multipliedBy(2), ttl));
+				this.blocking.schedule(pause, () -> withdraw(pause.multipliedBy(2), ttl));
 			}
 		});
 	}

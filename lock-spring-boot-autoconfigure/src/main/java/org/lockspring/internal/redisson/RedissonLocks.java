@@ -3,7 +3,6 @@ package org.lockspring.internal.redisson;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -16,6 +15,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.LibraryThreads;
 import org.lockspring.internal.NamedLockListener;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -28,11 +28,11 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * Adds an RLock to the listed locks of a template, and reports what that cannot protect.
  * The template needs this object as a participant, and the backends from {@link #addTo}.
  */
-public final class RedissonLocks implements LeaseParticipant, NamedLockListener, AopInfrastructureBean {
+public final class RedissonLocks implements LeaseParticipant, NamedLockListener, AutoCloseable, AopInfrastructureBean {
 
 	private static final String REWRITE = "Rewrite all code that uses an RLock of this name in the same version";
 
-	private final Executor blocking;
+	private final LibraryThreads blocking = LibraryThreads.atMost(8, "lock-redisson");
 
 	private final RedissonClient client;
 
@@ -44,11 +44,10 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 	private final AtomicReference<@Nullable String> mapping = new AtomicReference<>();
 
 	public RedissonLocks(RedissonClient client, String namespace, String prefix, List<String> patterns,
-			Reporter reporter, Executor blocking) {
+			Reporter reporter) {
 		this.client = client;
 		this.names = new RedissonNames(namespace, prefix, patterns);
 		this.reporter = reporter;
-		this.blocking = blocking;
 	}
 
 	public LockBackends addTo(LockBackends backends) {
@@ -155,6 +154,11 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 	/** A key may be user input, and each subject is remembered. */
 	private static String subject(LockRequest request) {
 		return request.caller().isEmpty() ? "LockTemplate" : request.caller();
+	}
+
+	@Override
+	public void close() {
+		this.blocking.close();
 	}
 
 }
