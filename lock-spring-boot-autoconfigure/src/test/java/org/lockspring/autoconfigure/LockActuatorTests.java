@@ -111,6 +111,26 @@ class LockActuatorTests {
 	}
 
 	@Test
+	void fullRedisTakesTheOverallHealthDownUnlessTheIndicatorIsSwitchedOff() throws Exception {
+		assertThat(healthWithFullRedis("management.health.redis.enabled=false")).isEqualTo(503);
+		assertThat(healthWithFullRedis("management.health.lock.enabled=false")).isEqualTo(200);
+	}
+
+	private static int healthWithFullRedis(String property) throws Exception {
+		try (RedisServer full = RedisServer.start();
+				ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class)
+					.properties("server.port=0", "spring.data.redis.port=" + full.port(), property)
+					.run()) {
+			context.getBean(LockTemplate.class).execute("job", (lease) -> true);
+			full.command("CONFIG", "SET", "maxmemory", "1");
+			URI health = URI.create("http://127.0.0.1:%s/actuator/health"
+				.formatted(context.getEnvironment().getProperty("local.server.port")));
+			return http.send(HttpRequest.newBuilder(health).build(), HttpResponse.BodyHandlers.discarding())
+				.statusCode();
+		}
+	}
+
+	@Test
 	void keysAreShownOnlyToAuthorizedUsers() {
 		LockRequest request = LockRequest.of("orders/17").withMode(LockMode.CORRECTNESS).withTtl(Duration.ofSeconds(6));
 		try (LockLease lease = template.acquire(request)) {
