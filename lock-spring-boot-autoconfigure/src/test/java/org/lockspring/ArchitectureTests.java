@@ -190,10 +190,10 @@ class ArchitectureTests {
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
 			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",
-			"NamedReleases#release", "OversizedHeader#warn", "ReactiveKeptLeases#release", "RedlockNodes#answered",
+			"NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn", "ReactiveKeptLeases#release",
 			"RedlockNodes#refusal", "RedlockNodes#report", "RefusedRecords#accept", "RunOutcomes#writeNow",
-			"Sections#reportUnlocked", "Succession#terminate", "TransactionClaims#notRestored",
-			"TransactionFence#acquired", "TransactionFence#fence");
+			"Succession#terminate", "TransactionClaims#notRestored", "TransactionFence#acquired",
+			"TransactionFence#fence");
 
 	@ArchTest
 	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();

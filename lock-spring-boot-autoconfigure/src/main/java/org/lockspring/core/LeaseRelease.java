@@ -115,9 +115,11 @@ final class LeaseRelease {
 	 */
 	private void released(@Nullable Ownership found, @Nullable Throwable failure, boolean awaited) {
 		if (failure != null) {
-			logger.warn(
-					"Lock %s could not be released yet. It becomes free when the store responds again, or after its ttl: %s"
-						.formatted(this.lease.request().description(), failure.getMessage()));
+			this.engine.outages()
+				.of(this.lease.request().mode())
+				.failed(logger, "failed releases",
+						"Lock %s could not be released yet. It becomes free when the store responds again, or after its ttl: %s"
+							.formatted(this.lease.request().description(), failure.getMessage()));
 		}
 		else if (found != null && found != Ownership.HELD && !this.loss.isLost()) {
 			this.loss.lose(found, Runnable::run);

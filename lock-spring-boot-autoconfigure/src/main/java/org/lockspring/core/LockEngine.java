@@ -13,7 +13,12 @@ import org.lockspring.internal.report.Reporter;
  * @param losses notified of every lease that is lost
  */
 record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
-		Consumer<LockLostEvent> losses, Reporter reporter) {
+		Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages) {
+
+	LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
+			Consumer<LockLostEvent> losses, Reporter reporter) {
+		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler));
+	}
 
 	/** Return the participants that also have an internal role. */
 	<T> Stream<T> participants(Class<T> role) {

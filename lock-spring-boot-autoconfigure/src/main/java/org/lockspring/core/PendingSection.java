@@ -184,6 +184,9 @@ final class PendingSection {
 	}
 
 	private void answered(Waiter waiter) {
+		if (waiter.lease() != null || waiter.isBusy()) {
+			this.sections.engine().outages().of(this.current.mode()).succeeded();
+		}
 		if (waiter.lease() != null) {
 			this.granted++;
 			askNext();
@@ -192,7 +195,11 @@ final class PendingSection {
 			startOver();
 		}
 		else {
-			refuse(waiter.refusal(), false);
+			Throwable refusal = waiter.refusal();
+			if (!runsWithout(refusal)) {
+				this.sections.reportRefused(this.current, refusal);
+			}
+			refuse(refusal, false);
 		}
 	}
 
@@ -285,8 +292,7 @@ final class PendingSection {
 		if (admitting && isFirstRefusal() && this.sections.recovers(reason)) {
 			acquire(this.sections.engine().scheduler().now());
 		}
-		else if (this.call.use() == SectionRequest.Use.CALLBACK && this.unlocked == null
-				&& this.sections.runsWithout(this.current, reason)) {
+		else if (runsWithout(reason)) {
 			// They are all in the same store
 			List<LockRequest> skipped = this.missing.stream()
 				.filter((request) -> request.mode() == LockMode.EFFICIENCY)
@@ -299,6 +305,11 @@ final class PendingSection {
 		else {
 			fail(reason);
 		}
+	}
+
+	private boolean runsWithout(Throwable reason) {
+		return this.call.use() == SectionRequest.Use.CALLBACK && this.unlocked == null
+				&& this.sections.runsWithout(this.current, reason);
 	}
 
 	private boolean isFirstRefusal() {

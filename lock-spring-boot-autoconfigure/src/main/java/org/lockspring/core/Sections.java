@@ -16,6 +16,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.report.AlreadyLogged;
 
 /**
  * The rules for opening a critical section: which locks a call re-enters, which leases
@@ -206,8 +207,20 @@ final class Sections {
 	}
 
 	void reportUnlocked(LockRequest request, Throwable failure) {
-		logger.warn("Running without lock %s (lock.efficiency.on-unavailable=run): %s".formatted(request.description(),
-				failure.getMessage()));
+		String message = "Running without lock %s (lock.efficiency.on-unavailable=run): %s"
+			.formatted(request.description(), failure.getMessage());
+		logger.debug(message);
+		this.engine.outages().of(request.mode()).failed(logger, "skipped locks", message);
+	}
+
+	/** Count a call that its store has not served, if an outage is the reason. */
+	void reportRefused(LockRequest request, Throwable refusal) {
+		if (refusal instanceof LockUnavailableException unavailable && unavailable.isRetryable()) {
+			this.engine.outages()
+				.of(request.mode())
+				.failed(logger, "failed calls", String.valueOf(refusal.getMessage()));
+			refusal.addSuppressed(new AlreadyLogged());
+		}
 	}
 
 	// Shutdown

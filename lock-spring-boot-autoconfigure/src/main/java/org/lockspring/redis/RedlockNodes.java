@@ -27,9 +27,11 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.report.OutageLog;
 import org.lockspring.redis.RedlockNode.Connection;
 
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * The independent servers. Each new connection checks that its server is a master with
@@ -63,6 +65,10 @@ final class RedlockNodes {
 
 	/** The servers whose last request failed. */
 	private final Set<RedlockNode> failing = new HashSet<>();
+
+	/** Requests end on the event loop, so each of its rare lines gets a thread. */
+	private final OutageLog outage = new OutageLog("Redlock servers", System::nanoTime,
+			new SimpleAsyncTaskExecutor("lock-outage-"));
 
 	/** Is -1 until all servers have been checked, so that none begins an epoch before. */
 	private volatile long quarantine = -1;
@@ -182,15 +188,25 @@ final class RedlockNodes {
 	}
 
 	/**
-	 * Process the end of a request. Logs one WARN when the failure of one more server
+	 * Process the end of a request. Logs an outage while the failure of one more server
 	 * would prevent all acquisitions.
 	 */
 	synchronized void answered(RedlockNode node, boolean success) {
 		int size = this.nodes.size();
-		boolean changed = success ? this.failing.remove(node) : this.failing.add(node);
-		if (changed && !success && this.failing.size() == Math.max(size - this.settings.quorum(), 1)) {
-			logger.warn("%d of %d Redlock servers are failing, and %d are needed: if one more fails, no lock is granted"
-				.formatted(this.failing.size(), size, this.settings.quorum()));
+		int critical = Math.max(size - this.settings.quorum(), 1);
+		if (success) {
+			this.failing.remove(node);
+		}
+		else {
+			this.failing.add(node);
+		}
+		if (this.failing.size() < critical) {
+			this.outage.succeeded();
+		}
+		else if (!success && this.failing.size() == critical) {
+			this.outage.failed(logger, "failed requests",
+					"%d of %d Redlock servers are failing, and %d are needed: if one more fails, no lock is granted"
+						.formatted(this.failing.size(), size, this.settings.quorum()));
 		}
 	}
 

@@ -133,7 +133,6 @@ class StoreFailureTests {
 				this.redis.kill();
 				return "result";
 			})).isEqualTo("result");
-			await().until(() -> warnings(output, before).size() == 2);
 			this.redis.restart();
 			// More than a pool has: none was kept
 			for (int i = 0; i < 20; i++) {

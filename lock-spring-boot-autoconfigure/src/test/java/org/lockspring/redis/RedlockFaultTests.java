@@ -105,6 +105,22 @@ class RedlockFaultTests {
 	}
 
 	@Test
+	void serverThatFailsEveryOtherRequestIsWarnedOfOnceAndOnAnotherThread(CapturedOutput output) {
+		int start = output.getOut().length();
+		RedlockNodes nodes = new RedlockNodes(Redlocks.settings(this.servers.proxyUris(), true), null);
+		try {
+			for (int i = 0; i < 10; i++) {
+				nodes.answered(nodes.all().get(0), i % 2 == 0);
+			}
+			await().until(() -> output.getOut().substring(start).contains("if one more fails"));
+		}
+		finally {
+			nodes.close();
+		}
+		assertThat(output.getOut().substring(start)).containsOnlyOnce("if one more fails").contains("[lock-outage-");
+	}
+
+	@Test
 	void twoServersDownAreUnavailableWithEachReason() {
 		this.servers.server(0).kill();
 		this.servers.server(1).pause();
