@@ -57,7 +57,7 @@ final class BatchRenewals {
 		Stream<String> keys = batch.stream().map((renewal) -> entry(renewal).name());
 		Stream<String> args = batch.stream()
 			.flatMap((renewal) -> Stream.of(entry(renewal).value(), Long.toString(renewal.ttl().toMillis())));
-		var sent = this.commands.run(LockScript.RENEW_ALL, batch.size(),
+		var sent = this.commands.runUnlessMigrating(LockScript.RENEW_ALL, batch.size(),
 				Stream.concat(keys, args).toArray(String[]::new));
 		for (int i = 0; i < batch.size(); i++) {
 			int index = i;

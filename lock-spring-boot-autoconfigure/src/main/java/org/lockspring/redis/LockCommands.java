@@ -69,12 +69,24 @@ class LockCommands {
 	 * @param keys the number of keys at the beginning of {@code keysAndArgs}
 	 */
 	final <T> CompletableFuture<T> run(RedisScript<T> script, int keys, String... keysAndArgs) {
+		return send(script, FIRST_PAUSE, keys, keysAndArgs);
+	}
+
+	/**
+	 * As {@link #run}, but fails at once with {@link RedisFailure#MIGRATING}, for a
+	 * caller that can go on with one key at a time.
+	 */
+	final <T> CompletableFuture<T> runUnlessMigrating(RedisScript<T> script, int keys, String... keysAndArgs) {
+		return send(script, Long.MAX_VALUE, keys, keysAndArgs);
+	}
+
+	private <T> CompletableFuture<T> send(RedisScript<T> script, long pause, int keys, String[] keysAndArgs) {
 		byte[][] bytes = new byte[keysAndArgs.length][];
 		Arrays.setAll(bytes, (i) -> bytes(keysAndArgs[i]));
 		boolean known = this.cached.contains(script);
-		CompletableFuture<T> answer = untilMigrated(() -> evaluate(script, known, keys, bytes), FIRST_PAUSE)
+		CompletableFuture<T> answer = untilMigrated(() -> evaluate(script, known, keys, bytes), pause)
 			.exceptionallyCompose((ex) -> RedisFailure.UNKNOWN_SCRIPT.isIn(ex)
-					? afterAnswer(() -> untilMigrated(() -> evaluate(script, false, keys, bytes), FIRST_PAUSE))
+					? afterAnswer(() -> untilMigrated(() -> evaluate(script, false, keys, bytes), pause))
 					: CompletableFuture.failedFuture(ex));
 		return known ? answer : answer.thenApply((result) -> {
 			this.cached.add(script);

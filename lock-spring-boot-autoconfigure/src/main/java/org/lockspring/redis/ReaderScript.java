@@ -12,11 +12,17 @@ import org.springframework.data.redis.core.script.RedisScript;
  * milliseconds of the server's clock. Another one has the writers that wait.
  * <p>
  * KEYS: entry, readers, writers. ARGV: owner, ttl in ms, the channel or an empty text.
+ * {@link #RENEW} and {@link #RELEASE} do not get the writers: while a slot migrates,
+ * Redis refuses a script that names an absent key beside others.
  */
 final class ReaderScript {
 
+	private static final String ENTRY = "local GROUP = '" + LockBackend.READERS + "'\n" + """
+			local held = redis.call('GET', KEYS[1])
+			""";
+
 	/** Lua would write a number as large as a time with an exponent. */
-	private static final String START = "local GROUP = '" + LockBackend.READERS + "'\n" + """
+	private static final String CLOCK = """
 			local time = redis.call('TIME')
 			local now = time[1] * 1000 + math.floor(time[2] / 1000)
 			local function digits(number)
@@ -24,8 +30,9 @@ final class ReaderScript {
 			  local low = number - high * 100000000
 			  return high > 0 and string.format('%d%08d', high, low) or string.format('%d', low)
 			end
-			local held = redis.call('GET', KEYS[1])
 			""";
+
+	private static final String START = CLOCK + ENTRY;
 
 	/** Sets {@code own} to the end of the owner, if that is a valid reader. */
 	private static final String OWN = START + """
@@ -78,6 +85,26 @@ final class ReaderScript {
 			redis.call('ZREM', KEYS[2], '')
 			""" + PROLONG + """
 			return redis.call('PEXPIRE', KEYS[1], digits(left))
+			""", Long.class);
+
+	/** The half of {@link #RENEW} for the set. KEYS: readers. */
+	static final RedisScript<Long> RENEW_IN_SET = RedisScript.of(CLOCK + """
+			local own = tonumber(redis.call('ZSCORE', KEYS[1], ARGV[1]) or 0)
+			if own <= now then
+			  return 0
+			end
+			redis.call('ZREM', KEYS[1], '')
+			""" + PROLONG.replace("KEYS[2]", "KEYS[1]") + "return 1", Long.class);
+
+	/** The other half, which never shortens the entry. KEYS: entry. */
+	static final RedisScript<Long> RENEW_ENTRY = RedisScript.of(ENTRY + """
+			if held ~= GROUP then
+			  return held and -1 or 0
+			end
+			if redis.call('PTTL', KEYS[1]) < tonumber(ARGV[2]) then
+			  redis.call('PEXPIRE', KEYS[1], ARGV[2])
+			end
+			return 1
 			""", Long.class);
 
 	private static final String PUBLISH = """
