@@ -8,6 +8,7 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
+import org.lockspring.internal.runtime.DerivedPools;
 import org.lockspring.internal.runtime.LockPools;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
@@ -43,7 +44,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnLocksEnabled
 @Conditional({ JdbcLockConfiguration.OnLockDataSource.class, JdbcLockConfiguration.OnJdbcBackend.class })
 @EnableConfigurationProperties(JdbcLockConfiguration.SchemaProperties.class)
-@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
+@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class,
+		DerivedPoolsConfiguration.class })
 class JdbcLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -52,11 +54,11 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
 			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables,
-			ObjectProvider<CallerContext> contexts) {
+			ObjectProvider<CallerContext> contexts, DerivedPools copies) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
-		LockPools derived = new LockPools(new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()),
-				jdbc.timeout(), contexts);
+		LockPools derived = new LockPools(copies,
+				new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()), jdbc.timeout(), contexts);
 		return (marked != null)
 				? new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout())
 				: new JdbcLockBackend(dataSource.getObject(), tables, derived, jdbc.retention(), jdbc.timeout());

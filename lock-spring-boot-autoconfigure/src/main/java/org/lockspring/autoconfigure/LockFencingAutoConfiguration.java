@@ -24,8 +24,8 @@ import org.lockspring.internal.jdbc.ReplicaReads;
 import org.lockspring.internal.jdbc.TerminationSettings;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.runtime.CallbackFailures;
+import org.lockspring.internal.runtime.DerivedPools;
 import org.lockspring.internal.runtime.FencingGuards;
-import org.lockspring.internal.runtime.LockPools;
 import org.lockspring.internal.runtime.NamedReleases;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jpa.DetachedEntityCheck;
@@ -294,14 +294,16 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	/** Also applies to the guards that the application declares. */
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(JdbcTemplate.class)
+	@Import(DerivedPoolsConfiguration.class)
 	static class Termination implements AopInfrastructureBean {
 
 		@Bean
-		TerminationSettings distributedLockTerminationSettings(LockProperties properties, Environment environment) {
+		TerminationSettings distributedLockTerminationSettings(LockProperties properties, Environment environment,
+				DerivedPools pools) {
 			// No condition, which a native image would fix at build time
 			return new TerminationSettings(
 					Binder.get(environment).bind(TerminationSettings.PROPERTY, Boolean.class).orElseGet(() -> false),
-					(pool) -> LockPools.derive(pool, properties.jdbc().timeout()));
+					(pool) -> pools.derive(pool, properties.jdbc().timeout()));
 		}
 
 	}

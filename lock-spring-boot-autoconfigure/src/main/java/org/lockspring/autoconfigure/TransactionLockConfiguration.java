@@ -11,7 +11,7 @@ import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.internal.check.TransactionLockCheck;
-import org.lockspring.internal.runtime.LockPools;
+import org.lockspring.internal.runtime.DerivedPools;
 import org.lockspring.jdbc.JdbcTransactionLocks;
 import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -39,17 +39,17 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @ConditionalOnBackend(LockBackendType.TRANSACTION)
 @ConditionalOnBean(DataSource.class)
 @EnableConfigurationProperties(JdbcLockConfiguration.SchemaProperties.class)
-@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class })
+@Import({ DatabaseInitializationDependencyConfigurer.class, JdbcTablesConfiguration.class,
+		DerivedPoolsConfiguration.class })
 class TransactionLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	@ConditionalOnMissingBean(TransactionLocks.class)
 	@DependsOnDatabaseInitialization
 	JdbcTransactionLocks distributedLockTransactionLocks(LockProperties properties, LockTables tables,
-			BeanFactory beanFactory) {
+			BeanFactory beanFactory, DerivedPools pools) {
 		return new JdbcTransactionLocks(properties.fencing().jdbc().resolve(beanFactory), tables,
-				(pool) -> LockPools.derive(pool, properties.jdbc().timeout()), beanFactory,
-				properties.jdbc().retention());
+				(pool) -> pools.derive(pool, properties.jdbc().timeout()), beanFactory, properties.jdbc().retention());
 	}
 
 	@Bean

@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.jdbc.OwnPool;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
@@ -110,6 +111,11 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 	}
 
 	private <T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
+		return (obtainTargetDataSource() instanceof OwnPool pool) ? pool.serve(() -> connect(statements, repeatable))
+				: connect(statements, repeatable);
+	}
+
+	private <T> T connect(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
 		try (Connection connection = Routing.forWriting(obtainTargetDataSource()::getConnection)) {
 			JdbcSession session = JdbcSession.on(connection, this, this.tables, this.timeout);
 			boolean autoCommit = connection.getAutoCommit();

@@ -39,6 +39,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.DataAccessException;
+import org.springframework.util.Assert;
 
 /**
  * Locks in the table {@code lock_entry} of a relational database that has a
@@ -278,7 +279,11 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
-		Supplier<AutoCommitDataSource> database = () -> table("The settings are unknown").database();
+		Supplier<AutoCommitDataSource> database = () -> {
+			LockTable table = table("The settings are unknown");
+			Assert.state(!table.isStopped(), "The application is stopped");
+			return table.database();
+		};
 		List<Assumption> all = new ArrayList<>(List.of(Assumption.ofApplication(mode)));
 		DatabaseAssumptions.untested(database).forEach(all::add);
 		if (mode == LockMode.CORRECTNESS) {

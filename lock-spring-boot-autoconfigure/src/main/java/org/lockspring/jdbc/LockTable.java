@@ -23,6 +23,7 @@ import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.BorrowedThread;
 import org.lockspring.internal.RecentNames;
+import org.lockspring.internal.jdbc.OwnPool;
 import org.lockspring.internal.jdbc.Routing;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
@@ -302,7 +303,14 @@ final class LockTable {
 	}
 
 	void deleteOld(Duration retention) {
-		deleteOld(this.database, this.oldRows, retention);
+		if (!isStopped()) {
+			deleteOld(this.database, this.oldRows, retention);
+		}
+	}
+
+	/** Return whether periodic work must not connect. */
+	boolean isStopped() {
+		return this.database.getTargetDataSource() instanceof OwnPool pool && pool.isStopped();
 	}
 
 	void require() {
