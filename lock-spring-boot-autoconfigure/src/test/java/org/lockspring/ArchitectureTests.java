@@ -182,7 +182,7 @@ class ArchitectureTests {
 	 * The methods that log an event: something that has happened to a call, a lease or a
 	 * server, and that no declaration could make right.
 	 */
-	private static final Set<String> EVENTS = Set.of("BlockedKeys#timedOut", "CacheRepair#apply",
+	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedKeys#timedOut", "CacheRepair#apply",
 			"Campaign#awaitDecision", "FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon",
 			"HeldLease#endKeeping", "LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed",
 			"LeaderElection#revoke", "LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#committed",

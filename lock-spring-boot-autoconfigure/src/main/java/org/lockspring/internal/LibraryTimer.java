@@ -3,7 +3,6 @@ package org.lockspring.internal;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -23,29 +22,29 @@ public final class LibraryTimer {
 
 	private static final long RETRY_PAUSE = TimeUnit.MILLISECONDS.toNanos(10);
 
-	private static final DaemonThreads timerThreads = new DaemonThreads("lock-timer",
-			LibraryTimer.class.getClassLoader());
-
 	private static final DaemonThreads taskThreads = new DaemonThreads("lock-task",
 			LibraryTimer.class.getClassLoader());
 
-	private static final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, timerThreads);
+	private static final Alarms alarms = new Alarms(
+			new DaemonThreads("lock-timer", LibraryTimer.class.getClassLoader()), Duration.ofSeconds(IDLE_SECONDS));
 
 	private static final ThreadPoolExecutor tasks = new ThreadPoolExecutor(0, Integer.MAX_VALUE, IDLE_SECONDS,
 			TimeUnit.SECONDS, new SynchronousQueue<>(), taskThreads);
 
-	static {
-		timer.setRemoveOnCancelPolicy(true);
-		timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-		timer.allowCoreThreadTimeOut(true);
-	}
-
 	private LibraryTimer() {
 	}
 
-	/** Run a task now, on a thread that it has to itself. */
+	/**
+	 * Run a task now, on a thread that it has to itself. If none can be started, the
+	 * caller runs it, because deadlines must still pass.
+	 */
 	public static void execute(Runnable task) {
-		tasks.execute(task);
+		try {
+			tasks.execute(task);
+		}
+		catch (OutOfMemoryError ex) {
+			task.run();
+		}
 	}
 
 	/**
@@ -54,22 +53,12 @@ public final class LibraryTimer {
 	 * @return cancels the task, unless it is due
 	 */
 	public static Future<?> schedule(long delay, Runnable task) {
-		return schedule(delay, LibraryTimer::executeInAnyCase, task);
-	}
-
-	/** A deadline must also pass in a process that can start no further thread. */
-	private static void executeInAnyCase(Runnable task) {
-		try {
-			execute(task);
-		}
-		catch (OutOfMemoryError ex) {
-			task.run();
-		}
+		return schedule(delay, LibraryTimer::execute, task);
 	}
 
 	/** As {@link #schedule(long, Runnable)}, on the threads of the caller's choice. */
 	public static Future<?> schedule(long delay, Executor executor, Runnable task) {
-		return timer.schedule(() -> {
+		return alarms.set(delay, () -> {
 			try {
 				executor.execute(task);
 			}
@@ -77,21 +66,16 @@ public final class LibraryTimer {
 				// No thread can be started at the moment
 				var unused = schedule(RETRY_PAUSE, executor, task);
 			}
-		}, delay, TimeUnit.NANOSECONDS);
+		});
 	}
 
 	/** End the threads now, unless something is scheduled. */
 	public static synchronized void endIfIdle() {
-		if (timer.getQueue().isEmpty()) {
-			endIdle(timer, timerThreads);
-			endIdle(tasks, taskThreads);
+		if (alarms.endIfIdle(CLOSE_TIME)) {
+			tasks.setKeepAliveTime(1, TimeUnit.NANOSECONDS);
+			taskThreads.awaitEnd(CLOSE_TIME);
+			tasks.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
 		}
-	}
-
-	private static void endIdle(ThreadPoolExecutor pool, DaemonThreads threads) {
-		pool.setKeepAliveTime(1, TimeUnit.MILLISECONDS);
-		threads.awaitEnd(CLOSE_TIME);
-		pool.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
 	}
 
 }

@@ -26,12 +26,12 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.internal.LibraryTimer;
 import org.lockspring.internal.Timeouts;
 import org.lockspring.internal.report.OutageLog;
 import org.lockspring.redis.RedlockNode.Connection;
 
 import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * The independent servers. Each new connection checks that its server is a master with
@@ -67,8 +67,7 @@ final class RedlockNodes {
 	private final Set<RedlockNode> failing = new HashSet<>();
 
 	/** Requests end on the event loop, so each of its rare lines gets a thread. */
-	private final OutageLog outage = new OutageLog("Redlock servers", System::nanoTime,
-			new SimpleAsyncTaskExecutor("lock-outage-"));
+	private final OutageLog outage = new OutageLog("Redlock servers", System::nanoTime, LibraryTimer::execute);
 
 	/** Is -1 until all servers have been checked, so that none begins an epoch before. */
 	private volatile long quarantine = -1;
