@@ -47,7 +47,8 @@ final class HeldLease
 
 	private final String thread;
 
-	private volatile @Nullable Consumer<LeaseEvent> observer;
+	/** {@code null} while nothing observes the lease. */
+	private volatile @Nullable LeaseReports reports;
 
 	private final LeaseLoss loss;
 
@@ -92,9 +93,9 @@ final class HeldLease
 		this.tokenUse = new TokenUse(engine.reporter());
 		this.thread = thread;
 
-		this.loss = new LeaseLoss(engine, request, name, token, acquiredAt, (event) -> {
+		this.loss = new LeaseLoss(engine, request, name, token, acquiredAt, (event, executor) -> {
 			extended(null, null);
-			report(event);
+			report(event, executor);
 		});
 		this.release = new LeaseRelease(engine, this, this.loss);
 	}
@@ -102,23 +103,30 @@ final class HeldLease
 	/** Begin to report the life of the lease. A permit that is not needed has none. */
 	void observe(Consumer<LeaseEvent> observer) {
 		observer.accept(LeaseEvent.ACQUIRED);
-		this.observer = observer;
+		this.reports = LeaseObservers.isEmpty(observer) ? null : new LeaseReports(observer);
 		if (this.loss.isLost()) {
 			observer.accept(LeaseEvent.LOST);
 		}
 	}
 
 	@Override
-	public void report(LeaseEvent event) {
-		Consumer<LeaseEvent> current = this.observer;
+	public boolean isObserved() {
+		return this.reports != null;
+	}
+
+	@Override
+	public void report(LeaseEvent event, Executor executor) {
+		LeaseReports current = this.reports;
 		if (current != null) {
-			current.accept(event);
+			current.add(event);
+			executor.execute(current::deliver);
 		}
 	}
 
 	@Override
 	public void endedStaleTransaction() {
-		if (this.observer instanceof TerminationObserver current) {
+		LeaseReports observed = this.reports;
+		if (observed != null && observed.observer() instanceof TerminationObserver current) {
 			current.endedStaleTransaction();
 		}
 	}

@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -34,9 +34,12 @@ final class LeaseLoss {
 
 	private final long acquiredAt;
 
-	private final Consumer<LeaseEvent> lease;
+	private final BiConsumer<LeaseEvent, Executor> lease;
 
 	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
+
+	/** Follows the loss on a thread that the application's code may block. */
+	private final CompletableFuture<LockLostException> announced = new CompletableFuture<>();
 
 	/** {@code null} unless a loss interrupts the critical sections. */
 	private final @Nullable SectionThreads threads;
@@ -57,7 +60,7 @@ final class LeaseLoss {
 	 * @param lease is the first to learn of the loss
 	 */
 	LeaseLoss(LockEngine engine, LockRequest request, String name, @Nullable FencingToken token, long acquiredAt,
-			Consumer<LeaseEvent> lease) {
+			BiConsumer<LeaseEvent, Executor> lease) {
 		this.engine = engine;
 		this.request = request;
 		this.name = name;
@@ -68,7 +71,7 @@ final class LeaseLoss {
 	}
 
 	CompletableFuture<LockLostException> future() {
-		return this.loss;
+		return isLost() ? this.loss : this.announced;
 	}
 
 	boolean isLost() {
@@ -123,8 +126,9 @@ final class LeaseLoss {
 
 	private void lose(LockLostException lost, Executor executor) {
 		if (this.loss.complete(lost)) {
+			executor.execute(() -> this.announced.complete(lost));
 			this.lease.accept((this.stale || lost.getCause() instanceof StaleFencingTokenException) ? LeaseEvent.STALE
-					: LeaseEvent.LOST);
+					: LeaseEvent.LOST, executor);
 			if (this.threads != null) {
 				this.threads.interrupt();
 			}

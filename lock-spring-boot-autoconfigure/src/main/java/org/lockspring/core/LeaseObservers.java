@@ -44,6 +44,10 @@ final class LeaseObservers implements Consumer<LeaseEvent>, TerminationObserver 
 		return all;
 	}
 
+	static boolean isEmpty(Consumer<LeaseEvent> observer) {
+		return observer instanceof LeaseObservers all && all.observers.isEmpty();
+	}
+
 	@Override
 	public void accept(LeaseEvent event) {
 		for (Consumer<LeaseEvent> observer : this.observers) {

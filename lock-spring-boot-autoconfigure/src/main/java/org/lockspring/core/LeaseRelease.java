@@ -60,7 +60,7 @@ final class LeaseRelease {
 			boolean left = minHoldEnd != null && (!used || minHoldEnd <= this.engine.scheduler().now());
 			CompletableFuture<Ownership> answer = left ? releaseEntry() : departure.answer();
 			boolean awaited = needsAnswer || answer.isDone() || backlog || left;
-			CompletableFuture<Void> ended = whenAnswered(answer, (found, ex) -> released(found, ex, awaited));
+			CompletableFuture<Void> ended = whenAnswered(answer, awaited, (found, ex) -> released(found, ex, awaited));
 			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);
 		}
 		finally {
@@ -77,7 +77,7 @@ final class LeaseRelease {
 
 	/** Ask the store whether another holder has the lock that this one has lost. */
 	private CompletableFuture<Void> explainLoss() {
-		return whenAnswered(releaseEntry(), (found, ex) -> {
+		return whenAnswered(releaseEntry(), true, (found, ex) -> {
 			if (ex != null) {
 				logger.debug("The loss of lock " + this.lease.request().description() + " cannot be explained", ex);
 			}
@@ -86,16 +86,18 @@ final class LeaseRelease {
 	}
 
 	/**
-	 * Handle the answer to a release. Bad news is logged and published, which must not
-	 * happen on a thread of the store's client.
+	 * Handle the answer to a release. Logging, listeners and observers must not run on a
+	 * thread of the store's client.
 	 */
-	private CompletableFuture<Void> whenAnswered(CompletableFuture<Ownership> answer,
+	private CompletableFuture<Void> whenAnswered(CompletableFuture<Ownership> answer, boolean awaited,
 			BiConsumer<@Nullable Ownership, @Nullable Throwable> handler) {
 		boolean here = answer.isDone();
 		CompletableFuture<Void> handled = new CompletableFuture<>();
 		this.engine.lines().beginRelease();
 		var unused = answer.whenComplete((found, ex) -> {
-			Executor executor = (here || found == Ownership.HELD) ? Runnable::run : this.engine.scheduler();
+			boolean held = found == Ownership.HELD;
+			Executor executor = (here || (held && !this.lease.isObserved())) ? Runnable::run
+					: (held && !awaited) ? this.engine.scheduler()::report : this.engine.scheduler();
 			executor.execute(() -> {
 				try {
 					handler.accept(found, (ex != null) ? LockLines.cause(ex) : null);

@@ -350,7 +350,8 @@ final class LockLines implements AutoCloseable {
 			debug("Lock " + request.attempt().description() + " could not be renewed", failure);
 		}
 		if (!request.extension()) {
-			holder.report((found == Ownership.HELD) ? LeaseEvent.RENEWED : LeaseEvent.NOT_RENEWED);
+			holder.report((found == Ownership.HELD) ? LeaseEvent.RENEWED : LeaseEvent.NOT_RENEWED,
+					this.scheduler::report);
 		}
 		onAnswer(line(holder), new Event.Renewed(request, sentAt, found));
 		if (request.extension()) {
@@ -446,7 +447,7 @@ final class LockLines implements AutoCloseable {
 			if (line.next() <= now || (renewing && line.renewFrom() <= now)) {
 				for (Effect effect : change(entry.getKey(), new Event.Tick())) {
 					if (effect instanceof Effect.Renew renew) {
-						holding(renew.caller()).report(LeaseEvent.RENEWING);
+						holding(renew.caller()).report(LeaseEvent.RENEWING, this.scheduler::report);
 						if (renew.attempt().shared()) {
 							renewLater(List.of(renew));
 						}
@@ -670,7 +671,14 @@ final class LockLines implements AutoCloseable {
 
 		boolean isClosed();
 
-		void report(LeaseEvent event);
+		boolean isObserved();
+
+		/** Tell the observers on this thread, which they may block. */
+		default void report(LeaseEvent event) {
+			report(event, Runnable::run);
+		}
+
+		void report(LeaseEvent event, Executor executor);
 
 		/**
 		 * Learn that the line is about to forget the entry.

@@ -23,6 +23,11 @@ interface LockScheduler extends Executor, AutoCloseable {
 	 */
 	Future<?> schedule(long delay, Runnable task);
 
+	/** Run a task that calls observers. Such tasks wait for each other. */
+	default void report(Runnable task) {
+		execute(task);
+	}
+
 	/** Return a number from 0 to 1. */
 	double random();
 

@@ -1,5 +1,6 @@
 package org.lockspring.core;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -21,6 +22,9 @@ final class SystemScheduler implements LockScheduler {
 	 */
 	private final LibraryThreads pool = LibraryThreads.unbounded("lock-wait");
 
+	/** Bounded, because a slow observer would get a thread for each lease. */
+	private final LibraryThreads observers = LibraryThreads.atMost(1, "lock-observers");
+
 	@Override
 	public long now() {
 		return System.nanoTime() - this.start;
@@ -28,8 +32,17 @@ final class SystemScheduler implements LockScheduler {
 
 	@Override
 	public void execute(Runnable task) {
+		execute(this.pool, task);
+	}
+
+	@Override
+	public void report(Runnable task) {
+		execute(this.observers, task);
+	}
+
+	private static void execute(Executor threads, Runnable task) {
 		try {
-			this.pool.execute(task);
+			threads.execute(task);
 		}
 		catch (RuntimeException | Error ex) {
 			// A caller or a lock would wait for a dropped task forever
@@ -52,6 +65,7 @@ final class SystemScheduler implements LockScheduler {
 	@Override
 	public void close() {
 		this.pool.close();
+		this.observers.close();
 	}
 
 }
