@@ -57,11 +57,11 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	private long evictedAt = System.nanoTime() - MIN_EVICTION_INTERVAL;
 
-	DerivedPool(DataSource origin, Duration timeout, BooleanSupplier stopped) {
+	DerivedPool(DataSource origin, String name, Duration timeout, BooleanSupplier stopped) {
 		this.origin = origin;
 		this.timeout = timeout;
 		this.stopped = stopped;
-		this.pool = copy(origin, timeout);
+		this.pool = copy(origin, name, timeout);
 		this.settled = Login.of(this.pool);
 	}
 
@@ -81,7 +81,7 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		}
 	}
 
-	private static HikariDataSource copy(DataSource application, Duration timeout) {
+	private static HikariDataSource copy(DataSource application, String name, Duration timeout) {
 		HikariDataSource pool = new HikariDataSource();
 		if (application instanceof HikariDataSource origin) {
 			origin.copyStateTo(pool);
@@ -89,13 +89,14 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		else {
 			pool.setDataSource(new DruidConnections(application));
 		}
-		pool.setPoolName((pool.getPoolName() != null) ? pool.getPoolName() + "-locks" : "locks");
+		pool.setPoolName((pool.getPoolName() != null) ? pool.getPoolName() + "-" + name : name);
 		pool.setRegisterMbeans(false);
 		pool.setMaximumPoolSize(SIZE);
 		pool.setMinimumIdle(0);
 		pool.setIdleTimeout(Duration.ofMinutes(1).toMillis());
 		pool.setConnectionTimeout(
 				Math.min(pool.getConnectionTimeout(), Math.max(MIN_TIMEOUT_MILLIS, timeout.toMillis())));
+		pool.setValidationTimeout(Math.min(pool.getValidationTimeout(), pool.getConnectionTimeout()));
 		pool.setInitializationFailTimeout(-1);
 		pool.setLeakDetectionThreshold(0);
 		pool.setAutoCommit(true);
@@ -155,6 +156,11 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 			this.evictedAt = now;
 			evict();
 		}
+	}
+
+	boolean hasIdleConnection() {
+		HikariPoolMXBean started = this.pool.getHikariPoolMXBean();
+		return started != null && started.getIdleConnections() > 0;
 	}
 
 	private void evict() {

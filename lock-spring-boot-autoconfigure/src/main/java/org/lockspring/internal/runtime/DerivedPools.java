@@ -43,7 +43,12 @@ public final class DerivedPools implements SmartLifecycle, AopInfrastructureBean
 		if (!HIKARI || !DerivedPool.canCopy(origin)) {
 			return application;
 		}
-		DerivedPool pool = new DerivedPool(origin, timeout, this::isStopped);
+		DerivedPool pool = copy(origin, "locks", timeout);
+		return SplitPool.isNeeded() ? new SplitPool(pool, copy(origin, "locks-virtual", timeout)) : pool;
+	}
+
+	private DerivedPool copy(DataSource origin, String name, Duration timeout) {
+		DerivedPool pool = new DerivedPool(origin, name, timeout, this::isStopped);
 		this.pools.add(pool);
 		return pool;
 	}
