@@ -469,7 +469,7 @@ final class HeldLease
 	void leaveUnlessKept() {
 		boolean last = this.holders.getAndUpdate((count) -> (count > 1) ? count - 1 : count) == 1;
 		if (last && !isKept()) {
-			leaveNow().join();
+			leave(true).join();
 		}
 	}
 
@@ -483,7 +483,7 @@ final class HeldLease
 	}
 
 	private void endKeeping() {
-		leaveNow().join();
+		leave(true).join();
 		LockLostException lost = reportedLoss();
 		if (lost != null) {
 			logger.warn(lost.getMessage());
@@ -495,7 +495,11 @@ final class HeldLease
 	 * @return completes normally when the caller can go on
 	 */
 	CompletableFuture<Void> leaveNow() {
-		return (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) ? releaseLock()
+		return leave(false);
+	}
+
+	private CompletableFuture<Void> leave(boolean mayBlock) {
+		return (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) ? releaseLock(mayBlock)
 				: CompletableFuture.allOf();
 	}
 
@@ -510,7 +514,7 @@ final class HeldLease
 	@Override
 	public void close() {
 		if (this.holders.compareAndSet(1, 0)) {
-			releaseLock().join();
+			releaseLock(true).join();
 		}
 	}
 
@@ -524,7 +528,7 @@ final class HeldLease
 	 * that the lock was lost, unless a guard has vouched for the critical section. So
 	 * does a caller that may repeat its call on another instance.
 	 */
-	private CompletableFuture<Void> releaseLock() {
+	private CompletableFuture<Void> releaseLock(boolean mayBlock) {
 		boolean used = this.uses.get() > 0;
 		if (used && mode() == LockMode.CORRECTNESS && !this.tokenUse.isUsed() && isValid()) {
 			report(LeaseEvent.TOKEN_UNUSED);
@@ -532,7 +536,7 @@ final class HeldLease
 		}
 		this.closed = true;
 		extended(null, null);
-		return this.release.run(used, (mode() == LockMode.CORRECTNESS && !isFenced())
+		return this.release.run(used, mayBlock, (mode() == LockMode.CORRECTNESS && !isFenced())
 				|| (this.withdrawn && this.request.minHold().compareTo(Duration.ZERO) > 0));
 	}
 

@@ -39,10 +39,11 @@ final class LeaseRelease {
 	/**
 	 * Release the lock.
 	 * @param used whether code of the application has run, so that minHold counts
+	 * @param mayBlock whether this thread is going to wait for the result
 	 * @param needsAnswer whether the caller must wait for the store in any case
 	 * @return completes normally when the caller can go on
 	 */
-	CompletableFuture<Void> run(boolean used, boolean needsAnswer) {
+	CompletableFuture<Void> run(boolean used, boolean mayBlock, boolean needsAnswer) {
 		// Clients give up the requests of an interrupted thread
 		boolean interrupt = Thread.interrupted();
 		boolean backlog = this.engine.lines().beginRelease();
@@ -60,6 +61,10 @@ final class LeaseRelease {
 			boolean left = minHoldEnd != null && (!used || minHoldEnd <= this.engine.scheduler().now());
 			CompletableFuture<Ownership> answer = left ? releaseEntry() : departure.answer();
 			boolean awaited = needsAnswer || answer.isDone() || backlog || left;
+			if (awaited && mayBlock && this.lease.isObserved()) {
+				// The observers then run here, which saves a switch of threads
+				answer.handle((found, ex) -> true).join();
+			}
 			CompletableFuture<Void> ended = whenAnswered(answer, awaited, (found, ex) -> released(found, ex, awaited));
 			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);
 		}
