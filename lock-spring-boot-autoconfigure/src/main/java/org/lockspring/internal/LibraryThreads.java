@@ -57,11 +57,13 @@ public final class LibraryThreads implements Executor, AutoCloseable {
 
 	/** Run a task later, unless this object is closed before. */
 	public void schedule(Duration delay, Runnable task) {
-		Future<?> alarm = this.scheduled.computeIfAbsent(new Object(),
-				(id) -> LibraryTimer.schedule(TimeUnit.NANOSECONDS.convert(delay), this, () -> run(id, task)));
+		Object id = new Object();
+		// The task cannot remove its alarm before that is in the map
+		Future<?> alarm = this.scheduled.computeIfAbsent(id,
+				(key) -> LibraryTimer.schedule(TimeUnit.NANOSECONDS.convert(delay), this, () -> run(id, task)));
 		if (this.closed) {
 			alarm.cancel(false);
-			this.scheduled.values().remove(alarm);
+			this.scheduled.remove(id);
 		}
 	}
 

@@ -73,7 +73,7 @@ final class VirtualCandidate implements LeaderTimer, AutoCloseable {
 	@Override
 	public void sleep(Duration duration) throws InterruptedException {
 		CountDownLatch elapsed = new CountDownLatch(1);
-		schedule(duration.toNanos(), () -> {
+		var unused = schedule(duration.toNanos(), () -> {
 			this.sleeping = false;
 			elapsed.countDown();
 		});
