@@ -117,7 +117,7 @@ class RedlockFaultTests {
 		finally {
 			nodes.close();
 		}
-		assertThat(output.getOut().substring(start)).containsOnlyOnce("if one more fails").contains("[lock-outage-");
+		assertThat(output.getOut().substring(start)).containsOnlyOnce("if one more fails").contains("[lock-task]");
 	}
 
 	@Test
