@@ -126,9 +126,9 @@ final class LeaseLoss {
 
 	private void lose(LockLostException lost, Executor executor) {
 		if (this.loss.complete(lost)) {
-			executor.execute(() -> this.announced.complete(lost));
 			this.lease.accept((this.stale || lost.getCause() instanceof StaleFencingTokenException) ? LeaseEvent.STALE
 					: LeaseEvent.LOST, executor);
+			executor.execute(() -> this.announced.complete(lost));
 			if (this.threads != null) {
 				this.threads.interrupt();
 			}
