@@ -31,6 +31,7 @@ import org.lockspring.internal.report.Risk;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.util.function.ThrowingFunction;
 
 /**
@@ -41,7 +42,8 @@ import org.springframework.util.function.ThrowingFunction;
  *
  * @since 0.1.0
  */
-public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, BeanFactoryAware, AopInfrastructureBean {
+public final class ZooKeeperLockBackend
+		implements LockBackend, AutoCloseable, DisposableBean, BeanFactoryAware, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(ZooKeeperLockBackend.class);
 
@@ -255,11 +257,17 @@ public final class ZooKeeperLockBackend implements LockBackend, AutoCloseable, B
 	}
 
 	/**
-	 * Stop the heartbeats, which otherwise end with the client. The client belongs to its
-	 * creator, and stays open.
+	 * Do nothing: this backend owns no threads, and the client belongs to its creator.
 	 */
 	@Override
 	public void close() {
+	}
+
+	/**
+	 * Stop the heartbeats at once. Otherwise, they end some seconds after the client.
+	 */
+	@Override
+	public void destroy() {
 		this.connection.rest();
 		LibraryTimer.endIfIdle();
 	}
