@@ -25,9 +25,6 @@ import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.internal.RenewalThreads;
 import org.lockspring.internal.boot.RedisAddress;
-import org.lockspring.internal.runtime.JmsProtection;
-import org.lockspring.internal.runtime.KafkaProtection;
-import org.lockspring.internal.runtime.RabbitProtection;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import reactor.core.publisher.Flux;
@@ -73,8 +70,8 @@ import org.springframework.util.StringUtils;
 @Import({ RedlockConfiguration.class, EtcdLockConfiguration.class, ZooKeeperLockConfiguration.class,
 		JdbcLockConfiguration.class, MongoLockConfiguration.class, TransactionLockConfiguration.class,
 		LocalTransactionConfiguration.class, LockRunConfiguration.class, LockMistakeConfiguration.class,
-		DeprecatedPropertiesConfiguration.class, RedissonConfiguration.class, KafkaProtection.class,
-		RabbitProtection.class, JmsProtection.class, LockBeanAliases.class, EarlyBeans.class })
+		DeprecatedPropertiesConfiguration.class, RedissonConfiguration.class, ListenerConfiguration.class,
+		LockBeanAliases.class, EarlyBeans.class })
 public final class LockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
