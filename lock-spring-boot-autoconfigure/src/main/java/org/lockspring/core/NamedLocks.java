@@ -19,6 +19,7 @@ import org.lockspring.backend.StoredLock;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.StoredOwner;
 import org.lockspring.internal.NamedLockListener;
+import org.lockspring.internal.NotHeld;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -110,7 +111,9 @@ public class NamedLocks implements AopInfrastructureBean {
 		LockAttempt attempt = hold(key, name, ttl);
 		if (!renew(backend().find(attempt.name()), attempt)) {
 			StoredLock stored = backend().find(attempt.name());
-			throw busy(key, "extended", (stored != null) ? holder(stored) : null);
+			LockNotAcquiredException ended = busy(key, "extended", (stored != null) ? holder(stored) : null);
+			ended.addSuppressed(new NotHeld());
+			throw ended;
 		}
 		return Owners.holder(attempt.owner(), ttl);
 	}
