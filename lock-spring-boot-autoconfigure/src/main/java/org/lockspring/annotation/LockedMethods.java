@@ -139,7 +139,8 @@ final class LockedMethods {
 				"0s to the ttl (the property lock.ttl by default)");
 		return new PlannedLock(expression, request, annotation.onBusy(), leader(declaration.getMetaSource()),
 				PlannedOnce.of(resolve(subject + " once", annotation.once()), annotation, expression, method,
-						(zone) -> resolve(subject + " once", zone)));
+						(zone) -> resolve(subject + " once", zone)),
+				annotation.waitTime().isBlank());
 	}
 
 	private PlannedSubmission prepareSubmission(MergedAnnotation<DistributedLock> declaration, Method method,

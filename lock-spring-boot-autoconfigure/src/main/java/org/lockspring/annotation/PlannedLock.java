@@ -19,9 +19,10 @@ import org.lockspring.LockRequest;
  * name of its election; {@code null} for an ordinary lock
  * @param once how the work is done once; {@code null} if it is done whenever the lock is
  * free
+ * @param defaultWait whether the annotation has no wait time
  */
 record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @Nullable LeaderOnly leader,
-		@Nullable PlannedOnce once) {
+		@Nullable PlannedOnce once, boolean defaultWait) {
 
 	/**
 	 * All callers acquire locks in this order, so that they cannot block each other. Of
@@ -42,7 +43,7 @@ record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @N
 	}
 
 	private PlannedLock with(LockRequest request) {
-		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once);
+		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once, this.defaultWait);
 	}
 
 	static List<LockRequest> requests(List<PlannedLock> locks) {

@@ -44,6 +44,8 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 
 	private final Sections sections;
 
+	private final DefaultWaits waits;
+
 	private final Owners owners;
 
 	private final HeldLocks held;
@@ -97,6 +99,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		List<LeaseParticipant> all = List.copyOf(participants);
 		this.engine = new LockEngine(lines, scheduler, settings, all, losses, Reporter.among(() -> all));
 		this.sections = new Sections(this.engine);
+		this.waits = new DefaultWaits(this.engine);
 		this.held = new HeldLocks(backends, settings);
 		this.local = this.engine.participants(LocalTransactions.class).findFirst().orElse(null);
 		this.transactions = (backends.transactions() != null)
@@ -160,7 +163,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	private <T extends @Nullable Object, E extends Throwable> T executeInTransaction(TransactionSections inTransactions,
 			List<LockRequest> requests, LockCallback<T, E> callback) throws E {
 		this.engine.settings().limits().check(requests);
-		List<LockRequest> inner = requests(requests, LockMode.CORRECTNESS);
+		List<LockRequest> inner = this.waits.apply(requests(requests, LockMode.CORRECTNESS), callback);
 		inner.forEach(this.sections::prepare);
 		List<LockRequest> outer = requests(requests, LockMode.EFFICIENCY);
 		if (outer.isEmpty()) {
@@ -222,7 +225,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	@Override
 	public Optional<LockLease> tryAcquire(LockRequest request) {
 		try {
-			return Optional.of(acquire(request));
+			return Optional.of(acquire(this.waits.exempt(request)));
 		}
 		catch (LockNotAcquiredException ex) {
 			TriedCallback.requireBusy(ex);
@@ -247,11 +250,12 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	}
 
 	private HeldLease obtain(LockRequest request, Use use) {
-		return (HeldLease) open(SectionRequest.of(this.engine, List.of(request), use, true)).lease();
+		return (HeldLease) open(SectionRequest.of(this.engine, this.waits.apply(List.of(request), null), use, true))
+			.lease();
 	}
 
 	private LockedSection open(List<LockRequest> requests, LockCallback<?, ?> callback) {
-		return open(SectionRequest.of(this.engine, requests, Use.CALLBACK,
+		return open(SectionRequest.of(this.engine, this.waits.apply(requests, callback), Use.CALLBACK,
 				callback instanceof MethodCallback<?, ?> method && method.hasSeparateWaitTimes()));
 	}
 

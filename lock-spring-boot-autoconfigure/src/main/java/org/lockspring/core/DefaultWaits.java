@@ -1,0 +1,47 @@
+package org.lockspring.core;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.internal.DefaultWait;
+
+/** Applies the {@link DefaultWait} of a template to the requests of a blocking call. */
+final class DefaultWaits {
+
+	private final DefaultWait rule;
+
+	private final LockSettings settings;
+
+	DefaultWaits(LockEngine engine) {
+		this.rule = engine.participants(DefaultWait.class).findFirst().orElse(() -> Duration.ZERO);
+		this.settings = engine.settings();
+	}
+
+	List<LockRequest> apply(List<LockRequest> requests, @Nullable Object callback) {
+		Duration least = this.rule.leastWaitTime();
+		if (least.compareTo(this.settings.waitTime()) <= 0 || callback instanceof TriedCallback<?, ?>) {
+			return requests;
+		}
+		Set<String> keys = (callback instanceof DefaultWait.Choice choice) ? choice.keysWithDefaultWait() : Set.of();
+		return requests.stream()
+			.map((request) -> ((request.waitTime() == null || keys.contains(request.key())) && needsStore(request))
+					? request.withWaitTime(least) : request)
+			.toList();
+	}
+
+	/** Keep the rule from a request whose caller expects a busy lock. */
+	LockRequest exempt(LockRequest request) {
+		return (request.waitTime() != null || this.rule.leastWaitTime().isZero()) ? request
+				: request.withWaitTime(this.settings.waitTime());
+	}
+
+	/** During an outage, any other call would wait that long before it runs unlocked. */
+	private boolean needsStore(LockRequest request) {
+		return request.mode() == LockMode.CORRECTNESS || this.settings.onUnavailable() != OnUnavailable.RUN;
+	}
+
+}
