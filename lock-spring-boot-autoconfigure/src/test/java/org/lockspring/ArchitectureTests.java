@@ -185,15 +185,14 @@ class ArchitectureTests {
 	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedKeys#timedOut", "CacheRepair#apply",
 			"Campaign#awaitDecision", "FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon",
 			"HeldLease#endKeeping", "LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed",
-			"LeaderElection#revoke", "LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#committed",
-			"ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
+			"LeaderElection#revoke", "LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#abandon",
+			"ListenerGuard#committed", "ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
 			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",
 			"NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn", "ReactiveKeptLeases#release",
-			"RedlockNodes#refusal", "RedlockNodes#report", "RefusedRecords#accept", "RunOutcomes#writeNow",
-			"Succession#terminate", "TransactionClaims#notRestored", "TransactionFence#acquired",
-			"TransactionFence#fence");
+			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "Succession#terminate",
+			"TransactionClaims#notRestored", "TransactionFence#acquired", "TransactionFence#fence");
 
 	@ArchTest
 	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();

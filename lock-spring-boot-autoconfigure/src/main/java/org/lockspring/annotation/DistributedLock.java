@@ -88,7 +88,9 @@ public @interface DistributedLock {
 	String ttl() default "";
 
 	/**
-	 * The longest time to wait for a busy lock, up to 24 h. Zero tries once.
+	 * The longest time to wait for a busy lock, up to 24 h. Zero tries once. In the
+	 * after-commit callbacks of a Kafka, RabbitMQ or JMS listener, a blocking call that
+	 * would fail waits for a minute by default.
 	 * @return a duration, by default the property {@code lock.wait-time}
 	 */
 	String waitTime() default "";

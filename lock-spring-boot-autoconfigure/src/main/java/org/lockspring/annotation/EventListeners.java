@@ -50,8 +50,12 @@ final class EventListeners {
 	 */
 	static boolean acknowledgesByReturning(LockedMethod method) {
 		return method.returnType() == void.class && (followsTransaction(method) || isGuarded(method))
-				&& Stream.of(method.method().getParameterTypes())
-					.noneMatch((type) -> ACKNOWLEDGERS.contains(type.getName()));
+				&& !takesAcknowledger(method);
+	}
+
+	private static boolean takesAcknowledger(LockedMethod method) {
+		return Stream.of(method.method().getParameterTypes())
+			.anyMatch((type) -> ACKNOWLEDGERS.contains(type.getName()));
 	}
 
 	/** Return whether an event is delivered again if the method fails. */
@@ -76,6 +80,12 @@ final class EventListeners {
 		if (kind == null) {
 			return;
 		}
+		if (isGuarded(method) && hasErrorHandler(method, kind)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"its errorHandler receives the exceptions of its lock before the container does. If that returns "
+							+ "normally, a message whose lock is busy is lost",
+					"Let the handler rethrow an exception whose cause is a LockException or matches RetryableLockFailures");
+		}
 		boolean future = method.completion() != LockedMethod.Completion.RETURN;
 		if (!isGuarded(method)) {
 			if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
@@ -99,6 +109,18 @@ final class EventListeners {
 	}
 
 	/**
+	 * A {@code @KafkaHandler} or {@code @RabbitHandler} has the listener on its class.
+	 */
+	private static boolean hasErrorHandler(LockedMethod method, String kind) {
+		return (kind.endsWith("Handler") ? MergedAnnotations.from(method.type(), SearchStrategy.TYPE_HIERARCHY)
+				: annotations(method))
+			.stream(MARKER)
+			.map(MergedAnnotation::getMetaSource)
+			.filter(Objects::nonNull)
+			.anyMatch((listener) -> !listener.getValue("errorHandler", String.class).orElse("").isBlank());
+	}
+
+	/**
 	 * Report a busy lock that can lose the message of this thread.
 	 * @param skipped whether the caller gets no exception
 	 */
@@ -114,7 +136,7 @@ final class EventListeners {
 			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its lock was busy in a call that did not come from a guarded container, so the message may be "
 							+ "lost. The starter guards the standard Kafka, RabbitMQ and JMS containers that exist "
-							+ "at startup",
+							+ "at startup, unless lock.listeners.enabled is false",
 					CONTAINER_DUTIES);
 		}
 	}
@@ -125,8 +147,20 @@ final class EventListeners {
 		if (kind(method).filter((kind) -> !kind.startsWith(JMS)).isPresent()) {
 			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"it acknowledges manually. If it does so through a header, the acknowledgment precedes its commit, "
-							+ "and a crash loses the message",
-					"Take the Acknowledgment or the Channel as a parameter, or let the container acknowledge");
+							+ "and a crash or a nack loses the message",
+					"Take the Acknowledgment as a parameter, or let the container acknowledge");
+		}
+	}
+
+	/**
+	 * Report a {@code once} listener that settles its messages where no guard sees it.
+	 */
+	static void checkUnguardedAcknowledgment(LockedMethod method, Reporter reporter) {
+		if (method.isOnceInTransaction() && takesAcknowledger(method) && isGuarded(method)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it can acknowledge manually, and a call did not come from a guarded container. An acknowledgment "
+							+ "then precedes the commit, and the delivery after a nack is skipped as a duplicate",
+					"Move the work to a 'once' method of another bean, and acknowledge after its call");
 		}
 	}
 

@@ -4,7 +4,9 @@ import java.lang.reflect.Method;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +18,11 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.AdvicePassage.Rest;
 import org.lockspring.core.MethodCallback;
+import org.lockspring.internal.ChainIndex;
+import org.lockspring.internal.DefaultWait;
 import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.PendingAdvice;
 import org.lockspring.internal.RepeatableWork;
-import org.lockspring.internal.delivery.Delivery;
 import org.lockspring.internal.delivery.Run;
 
 import org.springframework.aop.ProxyMethodInvocation;
@@ -55,7 +58,7 @@ final class LockedCall {
 	private final AdvicePassage passage;
 
 	/** {@code null} unless a listener's thread calls a {@code once} method. */
-	private final Delivery.@Nullable OnceCall delivered;
+	private final @Nullable DeliveredOnce delivered;
 
 	private volatile @Nullable LockLease lease;
 
@@ -80,14 +83,8 @@ final class LockedCall {
 		this.outer = advised ? locks.stream().filter((lock) -> !beans.isInTransaction(lock)).toList() : locks;
 		this.inner = advised ? locks.stream().filter(beans::isInTransaction).toList() : List.of();
 		this.advice = (advised && !this.outer.isEmpty()) ? new PendingAdvice() : null;
-		Delivery delivery = method.isOnce() ? Delivery.current() : null;
-		this.delivered = (delivery != null)
-				? delivery.beginOnce(method.method(), planned.get(0).request().key(), EventListeners.isGuarded(method))
-				: null;
-		if (this.delivered != null && method.isOnceInTransaction()
-				&& !this.delivered.acknowledgments().intercept(method.method(), invocation.getArguments())) {
-			EventListeners.checkHiddenAcknowledgment(method, beans.reporter());
-		}
+		this.delivered = method.isOnce() ? DeliveredOnce.begin(method, planned.get(0).request().key(),
+				invocation.getArguments(), beans.reporter()) : null;
 		if (path.start() != null && method.hasKeyFromBean()) {
 			new ChangedKeyCheck(method, planned, beans.reporter()).attachTo((ProxyMethodInvocation) invocation);
 		}
@@ -204,11 +201,11 @@ final class LockedCall {
 			return result;
 		}
 		if (last != null) {
-			Run earlier = (this.delivered != null && last.isDuplicate()) ? this.delivered.foundDone() : null;
+			Run earlier = (this.delivered != null && last.isDuplicate()) ? this.delivered.endAsDuplicate() : null;
 			return (earlier != null) ? earlier.result() : last.tellCaller(this.method);
 		}
 		if (this.delivered != null) {
-			this.delivered.returned(result);
+			this.delivered.returned(new Run(result, List.copyOf(this.passage.runs())));
 		}
 		return result;
 	}
@@ -230,6 +227,9 @@ final class LockedCall {
 	/** Run the method, unless its work has been done in the current period. */
 	private @Nullable Object runOnce(PlannedLock lock, LockLease held, Rest rest) throws Throwable {
 		return this.beans.once().execute(this.method, lock, held, new Work(rest), (run) -> {
+			if (this.delivered != null) {
+				this.delivered.found(run);
+			}
 			// Thrown under the lock, it would roll back a transaction that has the lock
 			boolean fails = lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method);
 			this.passage.refuse(new Refusal(this.method, true, fails ? new WorkAlreadyDoneException(run) : null));
@@ -269,19 +269,14 @@ final class LockedCall {
 		@Override
 		@SuppressWarnings("NullAway") // a callback may return null
 		public @Nullable Object doWithLock(LockLease held) throws Throwable {
-			Delivery.OnceCall call = LockedCall.this.delivered;
-			if (call == null || !LockedCall.this.method.isOnceInTransaction()) {
-				return this.rest.proceed();
-			}
-			call.starting();
-			try {
-				return this.rest.proceed();
-			}
-			catch (Throwable ex) {
-				// The method has acknowledged in spite of its failure
-				call.acknowledgments().release();
-				throw ex;
-			}
+			DeliveredOnce call = LockedCall.this.delivered;
+			return (call != null && LockedCall.this.method.isOnceInTransaction()) ? call.run(this.rest)
+					: this.rest.proceed();
+		}
+
+		@Override
+		public boolean isWithdrawn() {
+			return LockedCall.this.delivered != null && LockedCall.this.delivered.isForgotten();
 		}
 
 		@Override
@@ -297,7 +292,7 @@ final class LockedCall {
 	}
 
 	/** What runs under the locks of one position. */
-	private final class Section extends Callback {
+	private final class Section extends Callback implements DefaultWait.Choice {
 
 		private final List<PlannedLock> locks;
 
@@ -316,6 +311,14 @@ final class LockedCall {
 			this.requests = PlannedLock.requests(locks);
 			this.rest = rest;
 			this.last = last;
+		}
+
+		@Override
+		public Set<String> keysWithDefaultWait() {
+			return this.locks.stream()
+				.filter((lock) -> lock.defaultWait() && lock.onBusy() == OnBusy.THROW)
+				.map((lock) -> lock.request().key())
+				.collect(Collectors.toSet());
 		}
 
 		void acquiring() {

@@ -58,7 +58,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		for (String acknowledger : List.of("org.springframework.kafka.support.Acknowledgment",
 				"com.rabbitmq.client.Channel", "org.springframework.amqp.rabbit.connection.ChannelProxy",
 				"jakarta.jms.Message", "jakarta.jms.TextMessage", "jakarta.jms.BytesMessage", "jakarta.jms.MapMessage",
-				"jakarta.jms.ObjectMessage", "jakarta.jms.StreamMessage")) {
+				"jakarta.jms.ObjectMessage", "jakarta.jms.StreamMessage", "jakarta.jms.Session",
+				"jakarta.jms.QueueSession", "jakarta.jms.TopicSession")) {
 			if (ClassUtils.isPresent(acknowledger, classLoader)) {
 				hints.proxies().registerJdkProxy(TypeReference.of(acknowledger));
 				reflection.registerType(TypeReference.of(acknowledger), MemberCategory.INVOKE_PUBLIC_METHODS);

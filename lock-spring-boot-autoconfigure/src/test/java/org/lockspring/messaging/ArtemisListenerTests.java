@@ -15,10 +15,12 @@ import org.apache.activemq.artemis.api.core.QueueConfiguration;
 import org.apache.activemq.artemis.api.core.RoutingType;
 import org.apache.activemq.artemis.api.core.SimpleString;
 import org.apache.activemq.artemis.core.config.impl.ConfigurationImpl;
+import org.apache.activemq.artemis.core.server.Queue;
 import org.apache.activemq.artemis.core.server.embedded.EmbeddedActiveMQ;
 import org.apache.activemq.artemis.core.settings.impl.AddressSettings;
 import org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
@@ -28,6 +30,9 @@ import org.lockspring.messaging.Inbox.Attempts;
 import org.lockspring.testing.FreePorts;
 
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -89,6 +94,24 @@ class ArtemisListenerTests extends ListenerContract {
 	}
 
 	@Override
+	Class<?> returningListener() {
+		return Returning.class;
+	}
+
+	@Override
+	Class<? extends Unlocked> unlockedListeners() {
+		return UnlockedJms.class;
+	}
+
+	@Override
+	long position(String queue) {
+		Queue stored = this.broker.getActiveMQServer().locateQueue(queue);
+		// An acknowledgment outside a transaction is not confirmed
+		await().pollDelay(Duration.ZERO).until(() -> stored.getDeliveringCount() == 0);
+		return stored.getMessageCount();
+	}
+
+	@Override
 	List<String> queues() {
 		return List.of("once", "inner", "manual", "bytes");
 	}
@@ -141,6 +164,46 @@ class ArtemisListenerTests extends ListenerContract {
 		play("script-session", () -> this.inbox.storeOnce(id("done")));
 		await().until(() -> deadLetters().contains(id("script")));
 		assertThat(drain("sent")).isEmpty();
+	}
+
+	@Test
+	@ExtendWith(OutputCaptureExtension.class)
+	void containerWithoutTransactionsLogsTheMessageThatItDropsAtShutdown(CapturedOutput output) throws Exception {
+		try (LockLease held = hold(id("busy"));
+				ConfigurableApplicationContext instance = start(List.of(Untransacted.class), true,
+						"spring.jms.listener.session.transacted=false")) {
+			Inbox own = instance.getBean(Inbox.class);
+			play("untransacted", () -> own.storeLocked(held.key()));
+			await().until(() -> Attempts.of(held.key()) > 1);
+		}
+		assertThat(output).contains("A message of untransacted is lost");
+	}
+
+	@Import(Factories.class)
+	static class Untransacted {
+
+		@JmsListener(destination = "untransacted")
+		void on(String id) {
+			Inbox.runScript(id);
+		}
+
+	}
+
+	@Import(Factories.class)
+	static class Returning {
+
+		@JmsListener(destination = "returning", containerFactory = "manual")
+		@DistributedLock(key = "returning:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void on(@Payload String id, Message message, Session session) throws JMSException {
+			try {
+				Inbox.runScript(id);
+				message.acknowledge();
+			}
+			catch (IllegalStateException ex) {
+				session.recover();
+			}
+		}
+
 	}
 
 	static class Factories {
@@ -201,6 +264,7 @@ class ArtemisListenerTests extends ListenerContract {
 	static class Scripts {
 
 		@JmsListener(destination = "script")
+		@JmsListener(destination = "script-losing")
 		@JmsListener(destination = "script-catching")
 		public void single(String id) {
 			Inbox.runScript(id);

@@ -87,6 +87,17 @@ class Inbox {
 		store(id);
 	}
 
+	@DistributedLock(key = "#{#id}", mode = LockMode.CORRECTNESS, waitTime = "0s")
+	@Transactional(propagation = Propagation.REQUIRES_NEW)
+	public void storeWithoutWaiting(String id) {
+		store(id);
+	}
+
+	@Transactional
+	public void inTransaction(Runnable work) {
+		work.run();
+	}
+
 	@Transactional
 	public void storeAndThen(String id, Runnable callback) {
 		store(id);

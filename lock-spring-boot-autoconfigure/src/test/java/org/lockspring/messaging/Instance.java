@@ -27,10 +27,14 @@ final class Instance {
 	}
 
 	static ConfigurableApplicationContext start(List<Class<?>> listeners, List<String> properties) {
+		return start(listeners, properties, true);
+	}
+
+	static ConfigurableApplicationContext start(List<Class<?>> listeners, List<String> properties, boolean starter) {
 		Class<?>[] automatic = ImportCandidates.load(AutoConfiguration.class, null)
 			.getCandidates()
 			.stream()
-			.filter((name) -> name.matches(AUTO_CONFIGURATIONS))
+			.filter((name) -> name.matches(AUTO_CONFIGURATIONS) && (starter || !name.startsWith("org.lockspring")))
 			.map((name) -> ClassUtils.resolveClassName(name, null))
 			.toArray(Class<?>[]::new);
 		return new SpringApplicationBuilder(Inbox.class, Inbox.Attempts.class)

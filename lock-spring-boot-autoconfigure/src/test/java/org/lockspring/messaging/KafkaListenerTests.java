@@ -1,5 +1,6 @@
 package org.lockspring.messaging;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -15,10 +16,17 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.messaging.Inbox.Attempts;
+import org.lockspring.testing.Examples;
 
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -27,8 +35,10 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
+import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.ContainerProperties;
+import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
@@ -45,7 +55,8 @@ import static org.awaitility.Awaitility.await;
 class KafkaListenerTests extends ListenerContract {
 
 	private static final List<String> SCRIPTS = List.of("script", "script-catching", "script-batch", "script-own",
-			"script-header");
+			"script-header", "script-losing", "script-partial", "returning", "paid-orders", "paid-orders-dlt",
+			"paid-batches");
 
 	private EmbeddedKafkaBroker broker;
 
@@ -56,7 +67,9 @@ class KafkaListenerTests extends ListenerContract {
 	@Override
 	List<String> startBroker() {
 		this.broker = new EmbeddedKafkaKraftBroker(1, 2,
-				Stream.concat(queues().stream(), SCRIPTS.stream()).toArray(String[]::new))
+				Stream.of(queues().stream(), SCRIPTS.stream(), Unlocked.queues(UnlockedKafka.KINDS))
+					.flatMap((topics) -> topics)
+					.toArray(String[]::new))
 			.brokerProperties(Map.of("transaction.state.log.replication.factor", "1", "transaction.state.log.min.isr",
 					"1", "transaction.state.log.num.partitions", "1", "offsets.topic.num.partitions", "1",
 					"group.initial.rebalance.delay.ms", "0", "group.min.session.timeout.ms", "1000"));
@@ -98,6 +111,25 @@ class KafkaListenerTests extends ListenerContract {
 	}
 
 	@Override
+	Class<?> returningListener() {
+		return Returning.class;
+	}
+
+	@Override
+	Class<? extends Unlocked> unlockedListeners() {
+		return UnlockedKafka.class;
+	}
+
+	@Override
+	long position(String queue) throws Exception {
+		OffsetAndMetadata next = this.admin.listConsumerGroupOffsets(queue)
+			.partitionsToOffsetAndMetadata()
+			.get()
+			.get(new TopicPartition(queue, Math.floorMod(id("").hashCode(), 2)));
+		return (next != null) ? next.offset() : -1;
+	}
+
+	@Override
 	List<String> queues() {
 		return List.of("once", "inner", "manual", "batch", "manual-batch", "indexed-batch", "transactional",
 				"transactional-batch");
@@ -121,11 +153,7 @@ class KafkaListenerTests extends ListenerContract {
 	@Override
 	boolean hasAcknowledgedAll(String queue) throws Exception {
 		TopicPartition partition = new TopicPartition(queue, Math.floorMod(id("").hashCode(), 2));
-		OffsetAndMetadata next = this.admin.listConsumerGroupOffsets(queue)
-			.partitionsToOffsetAndMetadata()
-			.get()
-			.get(partition);
-		return next != null && next.offset() == this.admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
+		return position(queue) == this.admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
 			.partitionResult(partition)
 			.get()
 			.offset();
@@ -140,14 +168,53 @@ class KafkaListenerTests extends ListenerContract {
 	void failureAfterACommitDoesNotDropTheRestOfItsBatch() throws Exception {
 		try (LockLease held = hold(id("busy"))) {
 			Inbox.scripts.put(id("1"),
-					() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key())));
+					() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeWithoutWaiting(held.key())));
 			Inbox.scripts.put(id("2"), () -> this.inbox.storeOnce(id("rest")));
 			send("script-batch", List.of(id("1"), id("2")));
-			await().until(() -> hasAcknowledgedAll("script-batch"));
+			await().during(Duration.ofSeconds(1)).until(() -> Attempts.of(id("busy")) == 2);
 		}
-		assertThat(stored(id("rest"))).isOne();
+		await().until(() -> hasAcknowledgedAll("script-batch"));
+		assertThat(List.of(stored(id("busy")), stored(id("rest")))).containsOnly(1);
 		assertThat(stored(id("deposit"))).isEqualTo(2);
 		assertThat(reports()).contains("of script-batch: it has committed");
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2 })
+	void batchThatLosesItsLockIsRepeated(int size) {
+		Inbox.scripts.put(id("1"), () -> twoSteps(3));
+		Inbox.scripts.put(id("2"), () -> this.inbox.storeOnce(id("rest")));
+		send("script-batch", List.of(id("1"), id("2")).subList(0, size));
+		await().until(() -> hasAcknowledgedAll("script-batch"));
+		assertThat(List.of(stored(id("second")), stored(id("rest")))).containsExactly(1, size - 1);
+	}
+
+	@Test
+	void onceListenerThatReturnsHalfOfItsBatchKeepsTheOtherHalf() {
+		Stream.of("1", "2").forEach((name) -> Inbox.scripts.put(id(name), () -> this.inbox.store(id(name))));
+		send("script-partial", List.of(id("1"), id("2")));
+		await().until(() -> hasAcknowledgedAll("script-partial"));
+		assertThat(List.of(stored(id("1")), stored(id("2")))).containsOnly(1);
+	}
+
+	@Test
+	void recipeKeepsABusyRecordAndDeadLettersAFailedOne() throws Exception {
+		Examples.requireIn(KafkaListenerTests.class, "guide/events.md", "Your own Kafka error handler");
+		try (ConfigurableApplicationContext instance = start(List.of(Recipe.class), true,
+				"lock.intended.unprotected-listener=paid-orders,paid-batches")) {
+			Inbox own = instance.getBean(Inbox.class);
+			try (LockLease single = hold(id("single")); LockLease batch = hold(id("batch"))) {
+				for (String key : List.of(single.key(), batch.key(), id("poison"))) {
+					Inbox.scripts.put(key, () -> own.storeOnce(key));
+				}
+				send("paid-orders", List.of(single.key(), id("poison")));
+				send("paid-batches", List.of(batch.key()));
+				await().until(() -> Attempts.of(single.key()) > 4 && Attempts.of(batch.key()) > 4);
+			}
+			await().until(() -> stored(id("single")) == 1 && stored(id("batch")) == 1);
+			await().untilAsserted(() -> assertThat(instance.getBean(Recipe.class).dead).containsExactly(id("poison")));
+			assertThat(reports(instance)).doesNotContain("listener");
+		}
 	}
 
 	@Test
@@ -252,6 +319,64 @@ class KafkaListenerTests extends ListenerContract {
 
 	}
 
+	@Import(Factories.class)
+	static class Returning {
+
+		@KafkaListener(id = "returning", topics = "returning", containerFactory = "manual")
+		@DistributedLock(key = "returning:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void on(String id, Acknowledgment acknowledgment) {
+			try {
+				Inbox.runScript(id);
+				acknowledgment.acknowledge();
+			}
+			catch (IllegalStateException ex) {
+				acknowledgment.nack(Duration.ZERO);
+			}
+		}
+
+	}
+
+	static class Recipe {
+
+		private final List<String> dead = new CopyOnWriteArrayList<>();
+
+		@Bean
+		static DefaultErrorHandler errorHandler(KafkaTemplate<?, ?> kafka) {
+			DefaultErrorHandler handler = new DefaultErrorHandler(new DeadLetterPublishingRecoverer(kafka),
+					new FixedBackOff(500, 2));
+			handler.setBackOffFunction((record, failure) -> {
+				Throwable cause = (failure instanceof BatchListenerFailedException) ? failure.getCause() : failure;
+				boolean waits = cause != null
+						&& (new RetryableLockFailures().test(cause) || cause instanceof LockUnavailableException);
+				return waits ? new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS) : null;
+			});
+			return handler;
+		}
+
+		@KafkaListener(id = "paid-orders", topics = "paid-orders")
+		void single(String id) {
+			Inbox.runScript(id);
+		}
+
+		@KafkaListener(id = "paid-batches", topics = "paid-batches", batch = "true")
+		void batch(List<String> ids) {
+			for (String id : ids) {
+				try {
+					Inbox.runScript(id);
+				}
+				catch (RuntimeException ex) {
+					throw new BatchListenerFailedException("A record has failed", ex, ids.indexOf(id));
+				}
+			}
+		}
+
+		@KafkaListener(id = "paid-orders-dlt", topics = "paid-orders-dlt")
+		void dead(String id) {
+			this.dead.add(id);
+		}
+
+	}
+
 	static class Scripts {
 
 		private static final List<String> events = new CopyOnWriteArrayList<>();
@@ -269,6 +394,7 @@ class KafkaListenerTests extends ListenerContract {
 		}
 
 		@KafkaListener(id = "script", topics = "script")
+		@KafkaListener(id = "script-losing", topics = "script-losing")
 		@KafkaListener(id = "script-catching", topics = "script-catching")
 		@KafkaListener(id = "script-own", topics = "script-own", containerFactory = "own")
 		public void single(String id) {
@@ -279,6 +405,18 @@ class KafkaListenerTests extends ListenerContract {
 		@DistributedLock(key = "header:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
 		public void header(@Payload String id, @Headers Map<String, Object> headers) {
 			((Acknowledgment) headers.get(KafkaHeaders.ACKNOWLEDGMENT)).acknowledge();
+		}
+
+		@KafkaListener(id = "script-partial", topics = "script-partial", batch = "true", containerFactory = "manual")
+		@DistributedLock(key = "partial:#{#ids[#ids.size() - 1]}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void partial(List<String> ids, Acknowledgment acknowledgment) {
+			Inbox.runScript(ids.get(0));
+			if (ids.size() > 1) {
+				acknowledgment.nack(1, Duration.ZERO);
+			}
+			else {
+				acknowledgment.acknowledge();
+			}
 		}
 
 		@KafkaListener(id = "script-batch", topics = "script-batch", batch = "true")

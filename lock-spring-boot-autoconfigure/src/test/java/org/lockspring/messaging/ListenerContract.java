@@ -3,6 +3,8 @@ package org.lockspring.messaging;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -15,29 +17,38 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.NamedLocks;
 import org.lockspring.messaging.Inbox.Attempts;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.FreePorts;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
 import org.postgresql.ds.PGSimpleDataSource;
 
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.context.event.GenericApplicationListenerAdapter;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 /**
@@ -79,6 +90,17 @@ abstract class ListenerContract {
 	/** Return the bean whose listeners run scripts. Only the first instance has it. */
 	abstract Class<?> scriptListeners();
 
+	/**
+	 * Return the bean with a {@code once} listener of the queue {@code returning}, which
+	 * asks for another delivery if its script fails.
+	 */
+	abstract Class<?> returningListener();
+
+	abstract Class<? extends Unlocked> unlockedListeners();
+
+	/** Return the committed offset of a queue, or how many messages it still has. */
+	abstract long position(String queue) throws Exception;
+
 	abstract List<String> queues();
 
 	abstract Class<? extends SmartLifecycle> registry();
@@ -114,8 +136,13 @@ abstract class ListenerContract {
 	}
 
 	final ConfigurableApplicationContext start(Class<?>... beans) {
-		return Instance.start(List.of(beans),
-				Stream.concat(this.properties.stream(), Stream.of("lock.ttl=10s")).toList());
+		return start(List.of(beans), true);
+	}
+
+	final ConfigurableApplicationContext start(List<Class<?>> beans, boolean starter, String... further) {
+		return Instance.start(beans,
+				Stream.of(this.properties, List.of("lock.ttl=10s"), List.of(further)).flatMap(List::stream).toList(),
+				starter);
 	}
 
 	@AfterAll
@@ -239,38 +266,181 @@ abstract class ListenerContract {
 	}
 
 	@Test
-	void callThatHasCommittedIsNotRepeated() throws Exception {
-		try (LockLease held = hold(id("busy"))) {
-			play("script", () -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key())));
-			await().until(() -> Attempts.of(id("busy")) > 1);
-			await().until(() -> hasAcknowledgedAll("script"));
+	void listenersWithoutLocksBehaveAsWithoutTheStarter() throws Throwable {
+		long seed = Repetitions.seed(81);
+		Map<String, Object> without = runUnlocked("without", seed);
+		assertThat(runUnlocked("with", seed)).as("seed " + seed).containsExactlyEntriesOf(without);
+	}
+
+	private Map<String, Object> runUnlocked(String side, long seed) throws Throwable {
+		Map<String, Object> facts = new TreeMap<>();
+		try (ConfigurableApplicationContext instance = start(List.of(unlockedListeners()), side.equals("with"),
+				"side=" + side)) {
+			Unlocked listeners = instance.getBean(Unlocked.class);
+			for (String kind : listeners.kinds()) {
+				send(side + "-" + kind, Unlocked.messages(kind, seed));
+			}
+			facts.putAll(listeners.observe(() -> {
+				for (String end : List.of(":first end", ":second end")) {
+					for (String kind : listeners.kinds()) {
+						send(side + "-" + kind, List.of(kind + end));
+					}
+					// A registry starts such containers only after a refresh
+					new GenericApplicationListenerAdapter((ApplicationListener<?>) instance.getBean(registry()))
+						.onApplicationEvent(new ContextRefreshedEvent(instance));
+					instance.getBean(registry()).start();
+					await().until(() -> listeners.kinds()
+						.stream()
+						.allMatch((kind) -> listeners.of(kind + end).contains(kind + end)));
+					stop(instance.getBean(registry()));
+					for (String kind : listeners.kinds()) {
+						facts.put(kind + end, position(side + "-" + kind));
+					}
+				}
+			}));
 		}
+		facts.put("dead letters", deadLetters().stream().sorted().toList());
+		return facts;
+	}
+
+	@Test
+	void switchRemovesEveryHook() {
+		assertThat(hooks(true, "true")).anyMatch((hook) -> hook.startsWith("org.lockspring"));
+		assertThat(hooks(true, "off")).containsExactlyInAnyOrderElementsOf(hooks(false, "true"));
+	}
+
+	private List<String> hooks(boolean starter, String enabled) {
+		try (ConfigurableApplicationContext instance = start(List.of(unlockedListeners()), starter, "side=with",
+				"lock.listeners.enabled=" + enabled)) {
+			return instance.getBean(Unlocked.class).hooks(instance);
+		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "redis", "transaction" })
+	void askingForAnotherDeliveryFailsTheRun(String backend) throws Exception {
+		try (ConfigurableApplicationContext instance = start(List.of(returningListener()), true,
+				"lock.correctness.backend=" + backend)) {
+			Inbox own = instance.getBean(Inbox.class);
+			play("returning", () -> {
+				own.store(id("flaky"));
+				own.store(id("rest"));
+			});
+			await().until(() -> stored(id("rest")) == 1);
+			assertThat(stored(id("flaky"))).isOne();
+			assertThat(reports(instance)).doesNotContain("Returning");
+		}
+	}
+
+	@Test
+	void messagesOutlastAMissingTableAndAnOutdatedPassword() throws Exception {
+		try (ConfigurableApplicationContext outdated = start(List.of(), true, "spring.data.redis.username=rotated",
+				"spring.data.redis.password=old")) {
+			this.jdbc.execute("ALTER TABLE lock_run RENAME TO missing");
+			try {
+				sendToAll("first", "second");
+				play("script", () -> outdated.getBean(Inbox.class).storeLocked(id("password")));
+				await().until(() -> Attempts.of(id("password")) > MANY_ATTEMPTS
+						&& ids("first").stream().allMatch((id) -> Attempts.of(id) > MANY_ATTEMPTS));
+			}
+			finally {
+				this.jdbc.execute("ALTER TABLE missing RENAME TO lock_run");
+				this.redis.command("ACL", "SETUSER", "rotated", "on", ">old", "~*", "&*", "+@all");
+			}
+			await().until(() -> stored(id("password")) == 1);
+			assertStoredOnce("first", "second");
+		}
+	}
+
+	@Test
+	void listenerThatLosesItsLockBetweenTwoTransactionsIsRepeated() throws Exception {
+		play("script-losing", () -> twoSteps(1));
+		await().until(() -> stored(id("second")) == 1);
+		assertThat(stored(id("first"))).isEqualTo(2);
+		assertThat(reports()).contains("of script-losing: it has committed a transaction before a lock ended it");
+	}
+
+	@Test
+	void listenerThatAlwaysLosesItsLockEndsAtTheOrdinaryLimit() throws Exception {
+		play("script-losing", () -> twoSteps(Integer.MAX_VALUE));
+		await().until(() -> stored(id("first")) > 1 && hasAcknowledgedAll("script-losing"));
+		assertThat(stored(id("first"))).isLessThanOrEqualTo(10);
+		assertThat(stored(id("second"))).isZero();
+	}
+
+	/** Run two transactions under a lock, which the first few calls lose between them. */
+	final void twoSteps(int losses) {
+		LockRequest request = LockRequest.of(id("steps")).withMode(LockMode.CORRECTNESS).withAutoRenew(false);
+		this.instances.get(0).getBean(LockTemplate.class).execute(request, (lease) -> {
+			this.inbox.audit(id("first"));
+			if (stored(id("first")) <= losses) {
+				this.redis.command("DEL", new StoredNames("inbox").of(lease.key()));
+				assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> lease.extend(LongTtl.VALUE));
+			}
+			this.inbox.audit(id("second"));
+			return null;
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void stepAfterACommitWaitsForItsLock(boolean once) throws Exception {
+		try (LockLease held = hold(id("busy"))) {
+			Runnable deposit = () -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key()));
+			play("script", once ? () -> this.inbox.runOnce(id("job"), deposit) : deposit);
+			await().during(Duration.ofMillis(500)).until(() -> Attempts.of(id("busy")) == 2);
+		}
+		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll("script"));
 		assertThat(stored(id("deposit"))).isOne();
 	}
 
 	@Test
-	void duplicateOfAMessageThatHasCommittedStopsAtItsOnceMethod() throws Exception {
+	void refusedStepAfterACommitIsRepeatedOnceTheLockIsFree() throws Exception {
 		try (LockLease held = hold(id("busy"))) {
-			for (int deliveries : List.of(1, 2)) {
-				play("script", () -> {
-					this.inbox.storeOnce(id("first"));
-					this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key()));
-				});
-				await().until(() -> Attempts.of(id("first")) >= deliveries && hasAcknowledgedAll("script"));
-			}
+			play("script",
+					() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeWithoutWaiting(held.key())));
+			await().during(Duration.ofSeconds(1)).until(() -> Attempts.of(id("busy")) == 2);
 		}
-		assertThat(stored(id("deposit"))).isOne();
+		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll("script"));
+		assertThat(stored(id("deposit"))).isEqualTo(2);
 	}
 
 	@Test
 	void onceMethodWhoseCallbackIsRefusedIsDone() throws Exception {
 		try (LockLease held = hold(id("busy"))) {
 			play("script", () -> this.inbox.runOnce(id("job"),
-					() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key()))));
-			await().until(() -> Attempts.of("job:" + id("job")) > 1);
-			await().until(() -> hasAcknowledgedAll("script"));
+					() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeWithoutWaiting(held.key()))));
+			await().during(Duration.ofMillis(500)).until(() -> Attempts.of(id("busy")) == 2);
 		}
+		await().until(() -> hasAcknowledgedAll("script"));
 		assertThat(stored(id("deposit"))).isOne();
+	}
+
+	@Test
+	void runThatWasRolledBackIsNotRemembered() throws Exception {
+		Runnable deposit = () -> this.inbox.inTransaction(() -> {
+			this.inbox.storeOnce(id("first"));
+			this.inbox.store(id("flaky"));
+		});
+		play("script", deposit);
+		await().until(() -> stored(id("flaky")) == 1);
+		play("script", deposit);
+		Inbox.scripts.put(id("last"), () -> this.inbox.store(id("last")));
+		send("script", List.of(id("last")));
+		await().until(() -> stored(id("last")) == 1);
+		assertThat(List.of(stored(id("first")), stored(id("flaky")))).containsOnly(1);
+	}
+
+	@Test
+	void duplicateThatRollsItsOriginalBackIsNotAcknowledged() throws Exception {
+		AtomicInteger deliveries = new AtomicInteger();
+		play("script", () -> this.inbox.inTransaction(() -> {
+			this.inbox.storeOnce(id("first"));
+			if (deliveries.incrementAndGet() == 1) {
+				this.inbox.storeOnce(id("first"));
+			}
+		}));
+		await().until(() -> stored(id("first")) == 1);
 	}
 
 	@Test
@@ -280,7 +450,7 @@ abstract class ListenerContract {
 				this.inbox.audit(id("audit"));
 				this.inbox.storeLocked(held.key());
 			}));
-			await().during(Duration.ofSeconds(1)).until(() -> stored(id("audit")) == 2);
+			await().during(Duration.ofSeconds(1)).until(() -> stored(id("audit")) == 1);
 		}
 		await().until(() -> stored(id("busy")) == 1);
 	}
@@ -355,14 +525,16 @@ abstract class ListenerContract {
 	}
 
 	@Test
-	void refusalThatNoWaitingCuresTakesTheOrdinaryPath() throws Exception {
+	void extendingAnExpiredNamedLockTakesTheOrdinaryPath() throws Exception {
 		AtomicInteger attempts = new AtomicInteger();
 		play("script", () -> {
 			attempts.incrementAndGet();
-			throw new LockUnavailableException("The table is missing", null, false);
+			this.instances.get(0).getBean(NamedLocks.class).extend(id("document"), "ann", LongTtl.VALUE);
 		});
 		await().until(() -> attempts.get() > 1);
-		await().until(() -> hasAcknowledgedAll("script"));
+		Inbox.scripts.put(id("last"), () -> this.inbox.store(id("last")));
+		send("script", List.of(id("last")));
+		await().until(() -> stored(id("last")) == 1 && hasAcknowledgedAll("script"));
 		assertThat(attempts).hasValueLessThanOrEqualTo(10);
 	}
 
@@ -393,7 +565,11 @@ abstract class ListenerContract {
 	}
 
 	final String reports() {
-		return this.instances.get(0).getBean(LockMistakes.class).listWithSuspected().toString();
+		return reports(this.instances.get(0));
+	}
+
+	static String reports(ConfigurableApplicationContext instance) {
+		return instance.getBean(LockMistakes.class).listWithSuspected().toString();
 	}
 
 	final String id(String name) {

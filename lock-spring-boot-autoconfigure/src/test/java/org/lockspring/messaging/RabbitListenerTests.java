@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -16,6 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.messaging.Inbox.Attempts;
@@ -38,6 +39,10 @@ import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
+import org.springframework.amqp.rabbit.retry.ImmediateRequeueMessageRecoverer;
+import org.springframework.amqp.rabbit.retry.MessageRecoverer;
+import org.springframework.amqp.rabbit.retry.RejectAndDontRequeueRecoverer;
+import org.springframework.amqp.rabbit.retry.RepublishMessageRecoverer;
 import org.springframework.amqp.support.AmqpHeaders;
 import org.springframework.beans.BeanUtils;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -48,6 +53,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.stereotype.Component;
 import org.springframework.util.ErrorHandler;
+import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -60,7 +66,8 @@ import static org.mockito.Mockito.mock;
 class RabbitListenerTests extends ListenerContract {
 
 	private static final List<String> SCRIPTS = List.of("script", "script-catching", "script-batch", "script-manual",
-			"script-own", "script-retry", "script-transacted", "script-both", "paid-orders");
+			"script-own", "script-retry", "script-transacted", "script-both", "script-losing", "script-settling",
+			"returning", "recovered", "paid-orders");
 
 	private RabbitServer server;
 
@@ -78,6 +85,9 @@ class RabbitListenerTests extends ListenerContract {
 		RabbitAdmin admin = new RabbitAdmin(this.connections);
 		Stream.of("dead", "sent", "classic", "classic-manual")
 			.forEach((queue) -> admin.declareQueue(QueueBuilder.durable(queue).build()));
+		Stream.concat(Stream.of("classic-recovered"), Unlocked.queues(UnlockedRabbit.KINDS))
+			.forEach((queue) -> admin
+				.declareQueue(QueueBuilder.durable(queue).deadLetterExchange("").deadLetterRoutingKey("dead").build()));
 		Stream.concat(queues().stream(), SCRIPTS.stream())
 			.forEach((queue) -> admin.declareQueue(QueueBuilder.durable(queue)
 				.quorum()
@@ -113,6 +123,21 @@ class RabbitListenerTests extends ListenerContract {
 	@Override
 	void stop(SmartLifecycle registry) {
 		registry.stop();
+	}
+
+	@Override
+	Class<?> returningListener() {
+		return Returning.class;
+	}
+
+	@Override
+	Class<? extends Unlocked> unlockedListeners() {
+		return UnlockedRabbit.class;
+	}
+
+	@Override
+	long position(String queue) {
+		return this.rabbit.execute((channel) -> channel.messageCount(queue));
 	}
 
 	@Override
@@ -164,21 +189,74 @@ class RabbitListenerTests extends ListenerContract {
 	}
 
 	@Test
-	void messageThatHasCommittedIsDeadLetteredWithoutTheRestOfItsBatch() {
+	void failureAfterACommitDropsNothingOfItsBatch() {
+		Inbox.scripts.put(id("1"), () -> this.inbox.storeOnce(id("before")));
+		Inbox.scripts.put(id("2"), () -> twoSteps(2));
+		Inbox.scripts.put(id("3"), () -> this.inbox.storeOnce(id("after")));
+		send("script-batch", List.of(id("1"), id("2"), id("3")));
+		await().until(() -> stored(id("second")) > 0 && stored(id("after")) == 1 && hasAcknowledgedAll("script-batch"));
+		assertThat(stored(id("before"))).isOne();
+		assertThat(deadLetters()).isEmpty();
+	}
+
+	@Test
+	void rejectionKeepsItsWritesAndItsMessageRunsWhenItComesBack() throws Exception {
+		play("script-settling", () -> {
+			this.inbox.store(id("complaint"));
+			throw new IllegalArgumentException("The message is invalid");
+		});
+		await().until(() -> deadLetters().contains(id("script")));
+		play("script-settling", () -> this.inbox.store(id("work")));
+		await().until(() -> stored(id("work")) == 1 && hasAcknowledgedAll("script-settling"));
+		assertThat(stored(id("complaint"))).isOne();
+		assertThat(reports()).contains("it has rejected a message and returned normally");
+	}
+
+	@Test
+	void acknowledgmentOfARunThatALockRollsBackIsNotSent() throws Exception {
 		try (LockLease held = hold(id("busy"))) {
-			Inbox.scripts.put(id("1"), () -> this.inbox.storeOnce(id("first")));
-			for (String failing : List.of("2", "4")) {
-				Inbox.scripts.put(id(failing),
-						() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeLocked(held.key())));
-			}
-			Inbox.scripts.put(id("3"), () -> this.inbox.storeOnce(id("rest")));
-			send("script-batch", List.of(id("1"), id("2"), id("3"), id("4")));
-			List<String> dead = new ArrayList<>();
-			await().until(() -> dead.addAll(deadLetters()) && dead.contains(id("4")));
-			assertThat(dead).containsExactly(id("2"), id("4"));
+			play("script-settling", () -> this.inbox.storeLocked(held.key()));
+			await().until(() -> Attempts.of(held.key()) > 2);
 		}
-		assertThat(List.of(stored(id("first")), stored(id("rest")))).containsOnly(1);
-		assertThat(hasAcknowledgedAll("script-batch")).isTrue();
+		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll("script-settling"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { Recipe.class, Requeuing.class })
+	void recovererKeepsABusyMessageAndDeadLettersAFailedOne(Class<?> recoverer) throws Exception {
+		Examples.requireIn(RabbitListenerTests.class, "guide/events.md", "Spring Boot's RabbitMQ retry");
+		String queue = (recoverer == Recipe.class) ? "recovered" : "classic-recovered";
+		try (ConfigurableApplicationContext instance = startWithRetry(recoverer)) {
+			Inbox own = instance.getBean(Inbox.class);
+			try (LockLease held = hold(id("busy"))) {
+				play(queue, () -> {
+					// In the retries, this must not end the listener as a duplicate
+					own.storeOnce(id("first"));
+					own.storeOnce(held.key());
+				});
+				await().until(() -> Attempts.of(held.key()) > 16);
+			}
+			await().until(() -> stored(id("busy")) == 1);
+			play(queue, () -> own.storeOnce(id("poison")));
+			await().until(() -> deadLetters().contains(id("script")));
+			assertThat(reports(instance)).doesNotContain("listener");
+		}
+	}
+
+	@Test
+	void recovererThatSwallowsARefusalIsReported() throws Exception {
+		try (LockLease held = hold(id("busy"));
+				ConfigurableApplicationContext instance = startWithRetry(Republishing.class)) {
+			play("recovered", () -> instance.getBean(Inbox.class).storeOnce(held.key()));
+			await().until(() -> deadLetters().contains(id("script")));
+			await().until(() -> reports(instance).contains("of recovered: the application's own error handling"));
+		}
+	}
+
+	private ConfigurableApplicationContext startWithRetry(Class<?> recoverer) {
+		return start(List.of(Recovered.class, recoverer), true, "spring.rabbitmq.listener.simple.retry.enabled=true",
+				"spring.rabbitmq.listener.simple.retry.initial-interval=10ms",
+				"spring.rabbitmq.listener.simple.default-requeue-rejected=false");
 	}
 
 	@ParameterizedTest
@@ -325,6 +403,68 @@ class RabbitListenerTests extends ListenerContract {
 
 	}
 
+	@Import(Factories.class)
+	static class Returning {
+
+		@RabbitListener(queues = "returning", ackMode = "MANUAL")
+		@DistributedLock(key = "returning:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void on(String id, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag) throws IOException {
+			try {
+				Inbox.runScript(id);
+				channel.basicAck(tag, false);
+			}
+			catch (IllegalStateException ex) {
+				channel.basicNack(tag, false, true);
+			}
+		}
+
+	}
+
+	static class Recovered {
+
+		@RabbitListener(queues = "recovered")
+		@RabbitListener(queues = "classic-recovered")
+		void on(String id) {
+			Inbox.runScript(id);
+		}
+
+	}
+
+	static class Recipe {
+
+		@Bean
+		MessageRecoverer messageRecoverer() {
+			MessageRecoverer others = new RejectAndDontRequeueRecoverer();
+			return (message, failure) -> {
+				Throwable cause = (failure.getCause() != null) ? failure.getCause() : failure;
+				if (RetryableLockFailures.findRefusal(cause) != null || cause instanceof LockUnavailableException) {
+					ReflectionUtils.rethrowRuntimeException(failure);
+				}
+				others.recover(message, failure);
+			};
+		}
+
+	}
+
+	static class Requeuing implements MessageRecoverer {
+
+		@Override
+		public void recover(Message message, Throwable failure) {
+			(new RetryableLockFailures().test(failure.getCause()) ? new ImmediateRequeueMessageRecoverer()
+					: new RejectAndDontRequeueRecoverer())
+				.recover(message, failure);
+		}
+
+	}
+
+	static class Republishing extends RepublishMessageRecoverer {
+
+		Republishing(RabbitTemplate rabbit) {
+			super(rabbit, "", "dead");
+		}
+
+	}
+
 	static class Scripts {
 
 		@Bean
@@ -369,6 +509,7 @@ class RabbitListenerTests extends ListenerContract {
 		}
 
 		@RabbitListener(queues = "script")
+		@RabbitListener(queues = "script-losing")
 		@RabbitListener(queues = "script-catching")
 		@RabbitListener(queues = "classic")
 		@RabbitListener(queues = "script-own", containerFactory = "own")
@@ -389,6 +530,25 @@ class RabbitListenerTests extends ListenerContract {
 				throws IOException {
 			Inbox.runScript(id);
 			channel.basicAck(tag, false);
+		}
+
+		@RabbitListener(queues = "script-settling", ackMode = "MANUAL")
+		@DistributedLock(key = "settling:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
+		public void settling(String id, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag)
+				throws IOException {
+			boolean valid = true;
+			try {
+				Inbox.runScript(id);
+			}
+			catch (IllegalArgumentException ex) {
+				valid = false;
+				channel.basicNack(tag, false, false);
+			}
+			finally {
+				if (valid) {
+					channel.basicAck(tag, false);
+				}
+			}
 		}
 
 		@RabbitListener(queues = "script-manual", ackMode = "MANUAL")

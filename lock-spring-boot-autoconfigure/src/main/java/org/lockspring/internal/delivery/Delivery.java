@@ -1,10 +1,18 @@
 package org.lockspring.internal.delivery;
 
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRun;
+
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * What one call of a listener has done so far. It belongs to the container's thread, on
@@ -12,16 +20,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Delivery {
 
+	/** Well below the five minutes after which Kafka gives up on a consumer. */
+	public static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+
 	private static final ThreadLocal<Delivery> current = new ThreadLocal<>();
 
 	private final UnfinishedRuns unfinished;
 
-	private final List<Class<?>> acknowledgers;
+	private final ManualSettlements settlements;
 
 	/** How many deliveries in a row locks have ended on this thread before. */
 	private final int streak;
 
 	private final Map<String, Run> runs = new HashMap<>();
+
+	/** The keys of the runs that have returned into an open transaction. */
+	private final Set<String> uncommitted = new HashSet<>();
+
+	private final BegunTransactions transactions = new BegunTransactions();
 
 	private int commits;
 
@@ -34,7 +50,7 @@ public final class Delivery {
 
 	Delivery(UnfinishedRuns unfinished, List<Class<?>> acknowledgers, int streak) {
 		this.unfinished = unfinished;
-		this.acknowledgers = acknowledgers;
+		this.settlements = new ManualSettlements(acknowledgers);
 		this.streak = streak;
 	}
 
@@ -43,12 +59,24 @@ public final class Delivery {
 		return current.get();
 	}
 
+	/** Note that this thread has begun a transaction. */
+	public static void begun(TransactionStatus status) {
+		Delivery delivery = current.get();
+		if (delivery != null) {
+			delivery.transactions.add(status);
+		}
+	}
+
 	/** Note that this thread has committed a transaction that can write. */
 	public static void committed() {
 		Delivery delivery = current.get();
 		if (delivery != null) {
 			delivery.commits++;
 		}
+	}
+
+	public ManualSettlements settlements() {
+		return this.settlements;
 	}
 
 	void bind() {
@@ -73,6 +101,7 @@ public final class Delivery {
 	/** Keep what the next delivery needs in order to get further. */
 	void failed(LockOutcome outcome) {
 		this.unfinished.addAll(this.runs);
+		this.uncommitted.clear();
 		if (outcome == LockOutcome.DUPLICATE && this.duplicate != null) {
 			this.unfinished.markUncaught(this.duplicate.method());
 		}
@@ -116,7 +145,14 @@ public final class Delivery {
 		return this.duplicate != null && this.duplicate.unfinished();
 	}
 
-	private record Duplicate(Object method, boolean listener, boolean unfinished) {
+	/**
+	 * Return whether its exception may have rolled back the work of the last duplicate.
+	 */
+	boolean hasMetUncommittedRun() {
+		return this.duplicate != null && this.duplicate.uncommitted();
+	}
+
+	private record Duplicate(Object method, boolean listener, boolean unfinished, boolean uncommitted) {
 	}
 
 	/** One call of a {@code once} method. No later delivery repeats its commits. */
@@ -130,7 +166,7 @@ public final class Delivery {
 
 		private final int commitsBefore = Delivery.this.commits;
 
-		private final HeldAcknowledgments acknowledgments = new HeldAcknowledgments(Delivery.this.acknowledgers);
+		private final @Nullable TransactionStatus callers = Delivery.this.transactions.innermost();
 
 		private boolean started;
 
@@ -140,39 +176,51 @@ public final class Delivery {
 			this.listener = listener;
 		}
 
-		public HeldAcknowledgments acknowledgments() {
-			return this.acknowledgments;
-		}
-
 		/** Note that the method starts, in the transaction of its completion record. */
 		public void starting() {
 			Delivery.this.incomplete += this.started ? 0 : 1;
 			this.started = true;
-			this.acknowledgments.hold();
+		}
+
+		/**
+		 * Note that the method has declined a message.
+		 * @param redelivered whether another delivery repeats all of its work. Otherwise,
+		 * a rollback could lose writes
+		 * @return whether its transaction rolls back
+		 */
+		public boolean declined(boolean redelivered) {
+			if (redelivered) {
+				Delivery.this.transactions.rollBackUnless(this.callers);
+			}
+			return TransactionAspectSupport.currentTransactionStatus().isRollbackOnly();
 		}
 
 		/** Note that the method has run. */
-		public void returned(@Nullable Object result) {
+		public void returned(Run run) {
 			Delivery.this.incomplete -= this.started ? 1 : 0;
 			Delivery.this.commits = this.commitsBefore;
 			if (Delivery.this.runs.size() < UnfinishedRuns.CAPACITY) {
-				Delivery.this.runs.put(this.key, new Run(result));
+				Delivery.this.runs.put(this.key, run);
+				if (TransactionSynchronizationManager.isActualTransactionActive()) {
+					Delivery.this.uncommitted.add(this.key);
+				}
 			}
-			this.acknowledgments.release();
 		}
 
 		/**
 		 * Note that the work was done before.
 		 * @return the run whose result the caller gets; {@code null} for a real duplicate
 		 */
-		public @Nullable Run foundDone() {
+		public @Nullable Run foundDone(LockRun stored) {
 			Delivery.this.commits = this.commitsBefore;
-			Run earlier = Delivery.this.unfinished.take(this.key);
+			Run known = Delivery.this.unfinished.take(this.key);
+			Run earlier = (known != null && known.hasWritten(stored)) ? known : null;
 			if (earlier != null) {
 				Delivery.this.runs.put(this.key, earlier);
 			}
 			boolean passes = earlier != null && Delivery.this.unfinished.isUncaught(this.method);
-			Delivery.this.duplicate = new Duplicate(this.method, this.listener, earlier != null && !passes);
+			Delivery.this.duplicate = new Duplicate(this.method, this.listener, earlier != null && !passes,
+					Delivery.this.uncommitted.contains(this.key));
 			return passes ? earlier : null;
 		}
 

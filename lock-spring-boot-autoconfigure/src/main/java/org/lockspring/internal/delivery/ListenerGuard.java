@@ -49,14 +49,16 @@ public final class ListenerGuard {
 
 	/**
 	 * Begin a delivery on this thread.
-	 * @param acknowledgers the interfaces through which the listener acknowledges by
-	 * hand, the most specific first; empty if the container acknowledges
+	 * @param acknowledgers the interfaces through which the listener settles messages by
+	 * hand, the most specific first; empty if it does not, or if they tell the delivery
+	 * themselves
 	 */
-	public void begin(List<Class<?>> acknowledgers) {
+	public Delivery begin(List<Class<?>> acknowledgers) {
 		Delivery before = this.last.get();
 		Delivery delivery = new Delivery(this.unfinished, acknowledgers, (before != null) ? before.streak() + 1 : 0);
 		this.last.set(delivery);
 		delivery.bind();
+		return delivery;
 	}
 
 	/**
@@ -77,6 +79,11 @@ public final class ListenerGuard {
 		if (outcome == LockOutcome.NONE) {
 			forget();
 		}
+	}
+
+	/** Note an exception after which the application may call the listener again. */
+	public void attemptFailed(Throwable failure) {
+		delivery().failed(outcome(failure));
 	}
 
 	private void forget() {
@@ -103,13 +110,18 @@ public final class ListenerGuard {
 	public Verdict judge(Throwable failure, int messages, boolean mustRollBack) {
 		Delivery delivery = delivery();
 		boolean batch = messages > 1 && !delivery.isOnce();
-		Verdict verdict = switch (outcome(failure)) {
+		LockOutcome outcome = outcome(failure);
+		Verdict verdict = switch (outcome) {
 			case REFUSED -> refused(delivery, batch && !mustRollBack);
 			case DUPLICATE -> duplicate(delivery, batch, mustRollBack);
-			case COMMITTED -> committed(delivery, batch, mustRollBack, failure);
-			case INCURABLE, NONE -> Verdict.FAIL;
+			case REFUSED_AFTER_COMMIT, UNKNOWN -> committed(delivery, batch && !mustRollBack, outcome, failure);
+			case INCURABLE -> {
+				reportCommit(delivery.hasCommitted());
+				yield Verdict.FAIL;
+			}
+			case NONE -> Verdict.FAIL;
 		};
-		if (verdict == Verdict.ACKNOWLEDGE || verdict == Verdict.DISCARD) {
+		if (verdict == Verdict.ACKNOWLEDGE) {
 			delivery.finish();
 			forget();
 		}
@@ -117,13 +129,13 @@ public final class ListenerGuard {
 	}
 
 	private Verdict refused(Delivery delivery, boolean splittable) {
-		reportCommit(delivery);
+		reportCommit(delivery.hasCommitted());
 		return (splittable && delivery.hasProgressed()) ? Verdict.SPLIT : Verdict.REPEAT;
 	}
 
 	private Verdict duplicate(Delivery delivery, boolean batch, boolean mustRollBack) {
 		if (batch && !mustRollBack) {
-			reportCommit(delivery);
+			reportCommit(delivery.hasCommitted());
 			return Verdict.SPLIT;
 		}
 		if (delivery.hasMetUnfinishedRun()) {
@@ -132,27 +144,30 @@ public final class ListenerGuard {
 		if (delivery.isDuplicate()) {
 			return Verdict.ACKNOWLEDGE;
 		}
-		suspect(Risk.INNER_DUPLICATE, "the WorkAlreadyDoneException of an inner call has ended it. " + (batch
-				? "Its batch fails, because the container's transaction keeps it from being split"
+		boolean fails = mustRollBack || delivery.hasMetUncommittedRun();
+		suspect(Risk.INNER_DUPLICATE, "the WorkAlreadyDoneException of an inner call has ended it. " + (fails
+				? "The delivery fails, because its transaction rolls back"
 				: "The message counts as a duplicate, so whatever follows that call is skipped, even if it has never run"),
 				"Catch the exception around the inner call, or move 'once' to the listener");
-		return batch ? Verdict.FAIL : mustRollBack ? Verdict.DISCARD : Verdict.ACKNOWLEDGE;
+		return fails ? Verdict.FAIL : Verdict.ACKNOWLEDGE;
 	}
 
-	private Verdict committed(Delivery delivery, boolean batch, boolean mustRollBack, Throwable failure) {
-		if (batch) {
-			// Nothing tells which messages are done, and the others must not be lost
-			reportCommit(delivery);
-			return mustRollBack ? Verdict.FAIL : Verdict.SPLIT;
+	private Verdict committed(Delivery delivery, boolean splittable, LockOutcome outcome, Throwable failure) {
+		if (delivery.hasFailedInOnce()) {
+			logger.error(("A lock has failed after a commit, in a 'once' method that the listener of %s runs. If that "
+					+ "was the method's own commit, the next delivery skips the steps after it. Check the data")
+				.formatted(this.sources), failure);
 		}
-		logger.error("A lock has failed the listener of %s after a commit. Check the data".formatted(this.sources),
-				failure);
-		// If the commit was that of the once method, the next delivery is a duplicate
-		return delivery.hasFailedInOnce() ? Verdict.REPEAT : Verdict.DISCARD;
+		reportCommit(!delivery.hasFailedInOnce());
+		if (splittable) {
+			// Nothing tells which messages are done, and the others must not be lost
+			return Verdict.SPLIT;
+		}
+		return (outcome.waits() || delivery.hasFailedInOnce()) ? Verdict.REPEAT : Verdict.FAIL;
 	}
 
-	private void reportCommit(Delivery delivery) {
-		if (delivery.hasCommitted()) {
+	private void reportCommit(boolean repeated) {
+		if (repeated) {
 			suspect(Risk.COMMIT_BEFORE_REFUSAL,
 					"it has committed a transaction before a lock ended it, and the next delivery repeats that work",
 					"Acquire the locks before the first commit, or do that work in a method with 'once'");
@@ -168,7 +183,7 @@ public final class ListenerGuard {
 		Delivery delivery = delivery();
 		LockOutcome outcome = outcome(failure);
 		Throwable reason = Objects.requireNonNullElse(LockOutcome.lockFailure(failure), failure);
-		if (outcome == LockOutcome.REFUSED && delivery.streak() % PAUSES_PER_WARNING == QUIET_PAUSES) {
+		if (outcome.waits() && delivery.streak() % PAUSES_PER_WARNING == QUIET_PAUSES) {
 			logger.warn("A message of %s is waiting for a lock: %s".formatted(this.sources, reason.getMessage()));
 		}
 		if (counted) {
@@ -181,10 +196,29 @@ public final class ListenerGuard {
 		// The holder of the lock may be waiting for the rows of an open transaction
 		boolean costly = !TransactionSynchronizationManager.isActualTransactionActive() && switch (outcome) {
 			case REFUSED -> counted || delivery.hasCommitted();
-			case COMMITTED -> delivery.streak() > 0;
+			case REFUSED_AFTER_COMMIT -> true;
+			case UNKNOWN -> delivery.hasFailedInOnce();
 			case DUPLICATE, INCURABLE, NONE -> false;
 		};
 		return costly ? this.pause.untilFree(delivery.streak(), reason) : this.pause.briefly(delivery.streak());
+	}
+
+	/**
+	 * Wait before the messages of a split batch, unless their first delivery has left
+	 * nothing to repeat.
+	 */
+	public void pauseBeforeSplit(Throwable failure) {
+		LockOutcome outcome = outcome(failure);
+		if (outcome == LockOutcome.REFUSED_AFTER_COMMIT || (outcome.waits() && delivery().hasCommitted())) {
+			pause(failure, false);
+		}
+	}
+
+	/** Log a waiting message that its container has acknowledged on arrival. */
+	public void abandon(Throwable failure) {
+		logger.error(("A message of %s is lost: its container has stopped while it waited for a lock, and the broker "
+				+ "does not deliver it again. Use a transacted JMS session, or RabbitMQ's acknowledge mode AUTO")
+			.formatted(this.sources), failure);
 	}
 
 	/** Return whether the wait is a long one, and another instance could take over. */
@@ -204,12 +238,18 @@ public final class ListenerGuard {
 		}
 	}
 
+	/** Return whether a message that has failed in this way should wait for its lock. */
+	public boolean isRefusal(Throwable failure) {
+		return outcome(failure).waits();
+	}
+
 	/** Return a failure and its causes. */
 	public static Stream<Throwable> causes(Throwable failure) {
 		return LockOutcome.causes(failure);
 	}
 
-	private void suspect(Risk risk, String problem, String remedy) {
+	/** Report a risk of this listener. */
+	public void suspect(Risk risk, String problem, String remedy) {
 		this.reporter
 			.report(new Report(risk, false, "The listener of " + this.sources, problem, remedy).named(this.sources));
 	}

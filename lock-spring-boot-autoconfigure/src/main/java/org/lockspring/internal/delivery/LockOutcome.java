@@ -5,28 +5,34 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockException;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.NotHeld;
 import org.lockspring.internal.TransactionConflict;
 
 /**
- * How locks have ended a failed listener. {@link RetryableLockFailures} decides it, as it
- * does for retries and for the HTTP status.
+ * How locks have ended a failed listener. A message waits in more cases than
+ * {@link RetryableLockFailures} retries a call, because no caller would send it again.
  */
 enum LockOutcome {
 
 	/** The work of a {@code once} method had been committed before. */
 	DUPLICATE,
 
-	/** The refused call has committed nothing, and waiting can help. */
+	/** A lock or its store has refused a call that has committed nothing. */
 	REFUSED,
 
-	/** The call has committed, or may have, so it must not be repeated. */
-	COMMITTED,
+	/** They have refused a later step of a call that has committed. */
+	REFUSED_AFTER_COMMIT,
 
-	/** No waiting helps, as with a missing table or a sender's stale token. */
+	/** A lock was lost, and nobody knows how much of the call has committed. */
+	UNKNOWN,
+
+	/** No waiting helps, as with a sender's stale token or an expired named lock. */
 	INCURABLE,
 
 	/** No lock has caused the failure. */
@@ -41,11 +47,15 @@ enum LockOutcome {
 	 * that the application takes a duplicate for a failure
 	 */
 	static LockOutcome of(Throwable failure, Class<? extends Throwable> wrapper) {
+		Throwable lock = lockFailure(failure);
+		if (lock != null && NotHeld.marks(lock)) {
+			return INCURABLE;
+		}
 		if (causes(failure).flatMap((cause) -> Stream.concat(Stream.of(cause), Stream.of(cause.getSuppressed())))
 			.anyMatch(LockOutcomeUnknownException.class::isInstance)) {
-			return COMMITTED;
+			return (lock instanceof LockNotAcquiredException || lock instanceof LockUnavailableException)
+					? REFUSED_AFTER_COMMIT : UNKNOWN;
 		}
-		Throwable lock = lockFailure(failure);
 		if (lock == null) {
 			return NONE;
 		}
@@ -54,7 +64,13 @@ enum LockOutcome {
 			return causes(failure).takeWhile((cause) -> !cause.equals(lock)).allMatch(wrapper::isInstance) ? DUPLICATE
 					: INCURABLE;
 		}
-		return (refusal != null) ? REFUSED : INCURABLE;
+		// A wrong password or a missing table would fail every other message too
+		return (refusal != null || lock instanceof LockUnavailableException) ? REFUSED : INCURABLE;
+	}
+
+	/** Return whether the message waits, without a limit. */
+	boolean waits() {
+		return this == REFUSED || this == REFUSED_AFTER_COMMIT;
 	}
 
 	/** The outermost one decides: a sender's stale token stays stale. */

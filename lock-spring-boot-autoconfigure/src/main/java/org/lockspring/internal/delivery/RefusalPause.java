@@ -15,8 +15,7 @@ final class RefusalPause {
 
 	private static final long SHORT_MILLIS = 1000;
 
-	/** Well below the five minutes after which Kafka gives up on a consumer. */
-	private static final long LONG_MILLIS = 60_000;
+	private static final long LONG_MILLIS = Delivery.LONGEST_WAIT.toMillis();
 
 	private static final long PROBE_MILLIS = 200;
 

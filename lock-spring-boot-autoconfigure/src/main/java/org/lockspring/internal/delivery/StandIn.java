@@ -12,7 +12,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Stands in for an object that a listener receives. It equals every other stand-in for
- * that object, because a listener may group its messages by their channel.
+ * that object, because a listener may group its messages by their session.
  */
 public final class StandIn implements InvocationHandler {
 

@@ -12,9 +12,6 @@ public enum Verdict {
 	/** The outcome is that of one message in a batch, so deliver them one by one. */
 	SPLIT,
 
-	/** End the path for failures at once, because a retry would repeat committed work. */
-	DISCARD,
-
 	/** Take the application's ordinary path for failures. */
 	FAIL
 

@@ -9,10 +9,11 @@ import jakarta.jms.MapMessage;
 import jakarta.jms.Message;
 import jakarta.jms.MessageListener;
 import jakarta.jms.ObjectMessage;
+import jakarta.jms.QueueSession;
 import jakarta.jms.Session;
 import jakarta.jms.StreamMessage;
 import jakarta.jms.TextMessage;
-import org.jspecify.annotations.Nullable;
+import jakarta.jms.TopicSession;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.delivery.ListenerGuard;
 import org.lockspring.internal.delivery.ListenerGuards;
@@ -23,7 +24,6 @@ import org.springframework.jms.listener.AbstractMessageListenerContainer;
 import org.springframework.jms.listener.SessionAwareMessageListener;
 import org.springframework.jms.listener.adapter.MessagingMessageListenerAdapter;
 import org.springframework.messaging.handler.HandlerMethod;
-import org.springframework.util.ErrorHandler;
 
 /**
  * Calls a listener until the verdict on its message is final. A refused message stays
@@ -31,8 +31,12 @@ import org.springframework.util.ErrorHandler;
  */
 public final class GuardedJmsListener implements SessionAwareMessageListener<Message> {
 
-	private static final List<Class<?>> MESSAGES = List.of(TextMessage.class, BytesMessage.class, MapMessage.class,
-			ObjectMessage.class, StreamMessage.class, Message.class);
+	private static final List<Class<?>> SESSIONS = List.of(QueueSession.class, TopicSession.class, Session.class);
+
+	private static final List<Class<?>> MESSAGES_AND_SESSIONS = Stream
+		.concat(Stream.of(TextMessage.class, BytesMessage.class, MapMessage.class, ObjectMessage.class,
+				StreamMessage.class, Message.class), SESSIONS.stream())
+		.toList();
 
 	private final SessionAwareMessageListener<Message> listener;
 
@@ -70,11 +74,12 @@ public final class GuardedJmsListener implements SessionAwareMessageListener<Mes
 
 	@Override
 	public void onMessage(Message message, Session session) throws JMSException {
-		boolean manual = !session.getTransacted() && session.getAcknowledgeMode() != Session.AUTO_ACKNOWLEDGE
+		boolean transacted = session.getTransacted();
+		boolean manual = !transacted && session.getAcknowledgeMode() != Session.AUTO_ACKNOWLEDGE
 				&& session.getAcknowledgeMode() != Session.DUPS_OK_ACKNOWLEDGE;
 		while (true) {
 			SessionUse use = new SessionUse(this.container.getConnectionFactory(), session);
-			this.guard.begin(manual ? MESSAGES : List.of());
+			this.guard.begin(manual ? MESSAGES_AND_SESSIONS : transacted ? SESSIONS : List.of());
 			try (use) {
 				this.listener.onMessage(message, session);
 				if (this.guard.end() && manual) {
@@ -84,29 +89,27 @@ public final class GuardedJmsListener implements SessionAwareMessageListener<Mes
 			}
 			catch (JMSException | RuntimeException | Error ex) {
 				this.guard.end(ex);
-				boolean mustRollBack = this.guard.claims(ex)
-						&& (use.isPossible() || (this.takesSession && session.getTransacted()));
+				boolean mustRollBack = this.guard.claims(ex) && (use.isPossible() || (this.takesSession && transacted));
 				Verdict verdict = this.guard.judge(ex, 1, mustRollBack);
-				if (verdict == Verdict.ACKNOWLEDGE || (verdict == Verdict.DISCARD && !mustRollBack)) {
-					end(message, manual, (verdict == Verdict.DISCARD) ? ex : null);
+				if (verdict == Verdict.ACKNOWLEDGE) {
+					if (manual) {
+						message.acknowledge();
+					}
 					return;
 				}
-				if (verdict != Verdict.REPEAT || !this.guard.pause(ex, mustRollBack) || mustRollBack) {
+				boolean repeats = verdict == Verdict.REPEAT;
+				boolean stopped = this.guard.claims(ex) && !this.guard.pause(ex, repeats && mustRollBack);
+				if (!repeats || mustRollBack) {
+					throw ex;
+				}
+				if (stopped) {
+					if (!manual && !transacted) {
+						this.guard.abandon(ex);
+					}
 					throw ex;
 				}
 				rewind(message);
 			}
-		}
-	}
-
-	/** JMS has no way to dead-letter a message without delivering it again. */
-	private void end(Message message, boolean manual, @Nullable Throwable failure) throws JMSException {
-		ErrorHandler handler = this.container.getErrorHandler();
-		if (failure != null && handler != null) {
-			handler.handleError(failure);
-		}
-		if (manual) {
-			message.acknowledge();
 		}
 	}
 

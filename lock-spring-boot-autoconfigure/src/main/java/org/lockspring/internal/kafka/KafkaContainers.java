@@ -42,7 +42,7 @@ public final class KafkaContainers {
 			return;
 		}
 		if (former == null) {
-			container.setCommonErrorHandler(new LockErrorHandler(guard, deliveries, new RefusedRecords(guard)));
+			container.setCommonErrorHandler(new LockErrorHandler(guard, deliveries, properties));
 			return;
 		}
 		@SuppressWarnings("unchecked") // it only passes records on

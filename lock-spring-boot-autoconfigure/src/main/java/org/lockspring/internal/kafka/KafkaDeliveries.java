@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.delivery.Delivery;
 import org.lockspring.internal.delivery.ListenerGuard;
+import org.lockspring.internal.report.Risk;
 
+import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.BatchInterceptor;
 import org.springframework.kafka.listener.CompositeBatchInterceptor;
@@ -28,6 +30,8 @@ import org.springframework.kafka.support.Acknowledgment;
  * a single record. It follows the application's own interceptors.
  */
 final class KafkaDeliveries<K, V> {
+
+	private static final LogAccessor logger = new LogAccessor(KafkaDeliveries.class);
 
 	private final ListenerGuard guard;
 
@@ -67,6 +71,12 @@ final class KafkaDeliveries<K, V> {
 	 * Call the listener with one record of the batch that an error handler can replay.
 	 */
 	void replay(ConsumerRecord<?, ?> record, Runnable listener) {
+		if (!this.acknowledgers.isEmpty()) {
+			this.guard.suspect(Risk.UNPROTECTED_LISTENER,
+					"a lock has ended its batch, which is replayed record by record. Spring Kafka ignores a nack during "
+							+ "a replay, so that record would be lost",
+					"If the listener calls nack, wrap the exceptions of locks in a BatchListenerFailedException");
+		}
 		this.selected.set(record);
 		try {
 			listener.run();
@@ -98,7 +108,7 @@ final class KafkaDeliveries<K, V> {
 					List<ConsumerRecord<?, ?>> others = new ArrayList<>();
 					batch.forEach(others::add);
 					others.remove(record);
-					SeekUtils.doSeeksToBegin(others, consumer, RefusedRecords.logger);
+					SeekUtils.doSeeksToBegin(others, consumer, logger);
 					return alone(record);
 				}
 			}

@@ -1,65 +1,79 @@
 package org.lockspring.internal.kafka;
 
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.delivery.ListenerGuard;
 import org.lockspring.internal.delivery.Verdict;
 
 import org.springframework.kafka.KafkaException;
 import org.springframework.kafka.listener.BatchListenerFailedException;
+import org.springframework.kafka.listener.CommonErrorHandler;
+import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultErrorHandler;
-import org.springframework.kafka.listener.ErrorHandlingUtils;
+import org.springframework.kafka.listener.KafkaBackoffException;
 import org.springframework.kafka.listener.MessageListenerContainer;
-import org.springframework.kafka.listener.SeekUtils;
-import org.springframework.kafka.support.KafkaUtils;
+import org.springframework.kafka.support.TopicPartitionOffset;
+import org.springframework.util.backoff.FixedBackOff;
 
-/** Spring Kafka's default error handler, except for the outcomes of locks. */
-final class LockErrorHandler extends DefaultErrorHandler {
+/**
+ * Carries out the verdict on the outcome of a lock. Every other failure goes to an
+ * unchanged default handler, which drops a record after ten attempts without a pause.
+ */
+final class LockErrorHandler implements CommonErrorHandler {
 
 	private final ListenerGuard guard;
 
 	private final KafkaDeliveries<?, ?> deliveries;
 
-	LockErrorHandler(ListenerGuard guard, KafkaDeliveries<?, ?> deliveries, RefusedRecords recoverer) {
-		super(recoverer);
+	private final DefaultErrorHandler ordinary = new DefaultErrorHandler();
+
+	private final DefaultErrorHandler acknowledging = new DefaultErrorHandler((record, failure) -> {
+	}, new FixedBackOff(0, 0));
+
+	private final DefaultErrorHandler repeating = new DefaultErrorHandler((record, failure) -> {
+		// Spring Kafka logs any other exception as an error
+		throw new KafkaBackoffException("A lock has refused the record", KafkaDeliveries.partition(record), "", 0);
+	}, new FixedBackOff(0, 0));
+
+	LockErrorHandler(ListenerGuard guard, KafkaDeliveries<?, ?> deliveries, ContainerProperties properties) {
 		this.guard = guard;
 		this.deliveries = deliveries;
-		recoverer.skipRetriesIn(this);
-		// Nobody else acknowledges a duplicate under MANUAL_IMMEDIATE
-		setCommitRecovered(true);
+		// For MANUAL_IMMEDIATE. With asyncAcks, the container commits in order
+		this.acknowledging.setCommitRecovered(!properties.isAsyncAcks());
+	}
+
+	@Override
+	public void handleRemaining(Exception failure, List<ConsumerRecord<?, ?>> records, Consumer<?, ?> consumer,
+			MessageListenerContainer container) {
+		handler(judge(failure, 1).verdict()).handleRemaining(failure, records, consumer, container);
 	}
 
 	@Override
 	public void handleBatch(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
 			MessageListenerContainer container, Runnable listener) {
-		Exception outcome = (this.guard.claims(failure) && !namesRecord(failure)) ? failure
-				: retry(failure, batch, consumer, container, listener);
-		if (outcome == null) {
+		Judged last = judge(failure, batch.count());
+		if (last.verdict() == Verdict.FAIL) {
+			last = retry(failure, batch, consumer, container, listener);
+		}
+		if (last == null) {
 			return;
 		}
-		if (namesRecord(outcome)) {
-			super.handleBatch(outcome, batch, consumer, container, listener);
-			return;
+		if (namesRecord(last.failure())) {
+			handler(last.verdict()).handleBatch(last.failure(), batch, consumer, container, listener);
 		}
-		Verdict verdict = this.guard.judge(outcome, batch.count(), false);
-		if (verdict == Verdict.SPLIT) {
+		else if (last.verdict() == Verdict.SPLIT) {
 			split(batch, consumer, container, listener);
 		}
-		else if (verdict == Verdict.REPEAT) {
-			this.guard.pause(outcome, false);
-			List<ConsumerRecord<?, ?>> records = new ArrayList<>();
-			batch.forEach(records::add);
-			SeekUtils.seekOrRecover(outcome, records, consumer, container, false, (record, ex) -> false, this.logger,
-					getLogLevel());
-		}
-		else if (verdict == Verdict.DISCARD) {
-			this.logger.error("Records discarded: " + ErrorHandlingUtils.recordsToString(batch));
+		else if (last.verdict() == Verdict.REPEAT) {
+			this.repeating.handleBatch(at(batch.iterator().next(), last.failure()), batch, consumer, container,
+					listener);
 		}
 	}
 
@@ -67,18 +81,19 @@ final class LockErrorHandler extends DefaultErrorHandler {
 	 * Take the ordinary path, which replays the batch and finally drops it.
 	 * @return the outcome of a lock that has ended the replays; {@code null} if none has
 	 */
-	private @Nullable Exception retry(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
+	private @Nullable Judged retry(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
 			MessageListenerContainer container, Runnable listener) {
-		AtomicReference<@Nullable Exception> outcome = new AtomicReference<>();
-		super.handleBatch(failure, batch, consumer, container, () -> {
+		AtomicReference<@Nullable Judged> outcome = new AtomicReference<>();
+		this.ordinary.handleBatch(failure, batch, consumer, container, () -> {
 			try {
 				listener.run();
 			}
 			catch (RuntimeException ex) {
-				if (!this.guard.claims(ex)) {
+				Judged replay = judge(ex, batch.count());
+				if (replay.verdict() == Verdict.FAIL) {
 					throw ex;
 				}
-				outcome.set(ex);
+				outcome.set(replay);
 			}
 		});
 		return outcome.get();
@@ -91,21 +106,76 @@ final class LockErrorHandler extends DefaultErrorHandler {
 				this.deliveries.replay(record, listener);
 			}
 			catch (RuntimeException ex) {
-				Verdict verdict = this.guard.judge(ex, 1, false);
-				if (verdict == Verdict.DISCARD) {
-					this.logger.error("Records discarded: " + KafkaUtils.format(record));
-				}
-				else if (verdict != Verdict.ACKNOWLEDGE) {
-					// This commits the earlier records, and polls the others again
-					super.handleBatch(new BatchListenerFailedException("A record has failed", ex, record), batch,
-							consumer, container, listener);
+				Verdict verdict = judge(ex, 1).verdict();
+				if (verdict != Verdict.ACKNOWLEDGE) {
+					handler(verdict).handleBatch(at(record, ex), batch, consumer, container, listener);
 				}
 			}
 		}
 	}
 
+	/** Decide about a failure, and wait if another delivery follows it. */
+	private Judged judge(Exception failure, int records) {
+		Verdict verdict = this.guard.judge(failure, namesRecord(failure) ? 1 : records, false);
+		if (verdict == Verdict.SPLIT) {
+			this.guard.pauseBeforeSplit(failure);
+		}
+		else if (verdict != Verdict.ACKNOWLEDGE && this.guard.claims(failure)) {
+			this.guard.pause(failure, false);
+		}
+		return new Judged(failure, verdict);
+	}
+
+	private CommonErrorHandler handler(Verdict verdict) {
+		return switch (verdict) {
+			case ACKNOWLEDGE -> this.acknowledging;
+			case REPEAT, SPLIT -> this.repeating;
+			case FAIL -> this.ordinary;
+		};
+	}
+
+	/** A handler then commits the earlier records, and polls the others again. */
+	private static Exception at(ConsumerRecord<?, ?> record, Exception failure) {
+		return new BatchListenerFailedException("A record has failed", failure, record);
+	}
+
 	private static boolean namesRecord(Exception failure) {
 		return failure instanceof KafkaException wrapped && wrapped.contains(BatchListenerFailedException.class);
+	}
+
+	@Override
+	public void handleOtherException(Exception failure, Consumer<?, ?> consumer, MessageListenerContainer container,
+			boolean batchListener) {
+		this.ordinary.handleOtherException(failure, consumer, container, batchListener);
+	}
+
+	@Override
+	public boolean seeksAfterHandling() {
+		return this.ordinary.seeksAfterHandling();
+	}
+
+	@Override
+	public boolean deliveryAttemptHeader() {
+		return this.ordinary.deliveryAttemptHeader();
+	}
+
+	@Override
+	public int deliveryAttempt(TopicPartitionOffset offset) {
+		return this.ordinary.deliveryAttempt(offset);
+	}
+
+	@Override
+	public void onPartitionsAssigned(Consumer<?, ?> consumer, Collection<TopicPartition> partitions,
+			Runnable publishPause) {
+		this.ordinary.onPartitionsAssigned(consumer, partitions, publishPause);
+	}
+
+	@Override
+	public void clearThreadState() {
+		this.ordinary.clearThreadState();
+	}
+
+	private record Judged(Exception failure, Verdict verdict) {
 	}
 
 }

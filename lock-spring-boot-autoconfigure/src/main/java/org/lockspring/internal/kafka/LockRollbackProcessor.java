@@ -18,7 +18,6 @@ import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.listener.SeekUtils;
-import org.springframework.kafka.support.KafkaUtils;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
 /**
@@ -80,9 +79,10 @@ final class LockRollbackProcessor<K, V> extends DefaultAfterRollbackProcessor<K,
 			}
 			return false;
 		}
-		int ended = (verdict == Verdict.ACKNOWLEDGE || verdict == Verdict.DISCARD) ? delivered : 0;
+		int ended = (verdict == Verdict.ACKNOWLEDGE) ? delivered : 0;
 		SeekUtils.doSeeksToBegin(new ArrayList<>(records.subList(ended, records.size())), consumer, this.logger);
 		if (verdict == Verdict.SPLIT) {
+			this.guard.pauseBeforeSplit(failure);
 			this.deliveries.pollSingly(records);
 		}
 		else if (verdict == Verdict.REPEAT) {
@@ -92,13 +92,15 @@ final class LockRollbackProcessor<K, V> extends DefaultAfterRollbackProcessor<K,
 			Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
 			for (ConsumerRecord<K, V> record : records.subList(0, ended)) {
 				offsets.put(KafkaDeliveries.partition(record), new OffsetAndMetadata(record.offset() + 1));
-				if (verdict == Verdict.DISCARD) {
-					this.logger.error("Records discarded: " + KafkaUtils.format(record));
-				}
 			}
 			consumer.commitSync(offsets);
 		}
 		return true;
+	}
+
+	@Override
+	public boolean isProcessInTransaction() {
+		return this.former.isProcessInTransaction();
 	}
 
 	@Override

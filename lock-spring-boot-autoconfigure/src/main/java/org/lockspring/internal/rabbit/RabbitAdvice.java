@@ -1,5 +1,7 @@
 package org.lockspring.internal.rabbit;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 
 import org.aopalliance.aop.Advice;
@@ -16,7 +18,6 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.util.ObjectUtils;
 
 /**
  * The outermost advice of a container, so that the application's own sees each failure
@@ -30,6 +31,8 @@ public final class RabbitAdvice implements MethodInterceptor {
 
 	private final boolean ownHandler;
 
+	private final ObservedChannels channels = new ObservedChannels();
+
 	private RabbitAdvice(AbstractMessageListenerContainer container, ListenerGuards guards) {
 		this.container = container;
 		this.guard = guards.create(String.join(", ", container.getQueueNames()), AmqpException.class,
@@ -40,8 +43,12 @@ public final class RabbitAdvice implements MethodInterceptor {
 	/** Guard a container before its start. */
 	public static void addTo(AbstractMessageListenerContainer container, ListenerGuards guards) {
 		PrivateMember.RABBIT_ADVICE.get(container).filter((own) -> !container.isRunning()).ifPresent((own) -> {
-			container
-				.setAdviceChain(ObjectUtils.addObjectToArray((Advice[]) own, new RabbitAdvice(container, guards), 0));
+			List<Advice> chain = new ArrayList<>(List.of((Advice[]) own));
+			if (!chain.isEmpty()) {
+				chain.add((MethodInterceptor) RabbitDelivery::reachListener);
+			}
+			chain.add(0, new RabbitAdvice(container, guards));
+			container.setAdviceChain(chain.toArray(Advice[]::new));
 			// The container applies its advice when it starts after a shutdown
 			container.shutdown();
 		});
@@ -67,7 +74,9 @@ public final class RabbitAdvice implements MethodInterceptor {
 
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-		new RabbitDelivery((ProxyMethodInvocation) invocation, this.container, this.guard, this.ownHandler).deliver();
+		new RabbitDelivery((ProxyMethodInvocation) invocation, this.container, this.guard, this.ownHandler,
+				this.channels)
+			.deliver();
 		return null;
 	}
 

@@ -4,9 +4,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 import com.rabbitmq.client.Channel;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.ChainIndex;
+import org.lockspring.internal.delivery.Delivery;
 import org.lockspring.internal.delivery.ListenerGuard;
 import org.lockspring.internal.delivery.Verdict;
 
@@ -14,6 +18,7 @@ import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.ImmediateAcknowledgeAmqpException;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.support.ListenerExecutionFailedException;
@@ -25,7 +30,15 @@ import org.springframework.aop.ProxyMethodInvocation;
  */
 final class RabbitDelivery {
 
+	private static final String ATTRIBUTE = RabbitDelivery.class.getName();
+
 	private final ProxyMethodInvocation invocation;
+
+	private final Channel channel;
+
+	private final ObservedChannels channels;
+
+	private final AcknowledgeMode mode;
 
 	private final ListenerGuard guard;
 
@@ -39,9 +52,12 @@ final class RabbitDelivery {
 
 	private final Settlements settlements;
 
+	/** The listener's latest exception, as the application's advice has received it. */
+	private volatile @Nullable Throwable thrown;
+
 	@SuppressWarnings("unchecked")
 	RabbitDelivery(ProxyMethodInvocation invocation, AbstractMessageListenerContainer container, ListenerGuard guard,
-			boolean ownHandler) {
+			boolean ownHandler, ObservedChannels channels) {
 		Object data = Objects.requireNonNull(invocation.getArguments()[1]);
 		this.invocation = invocation;
 		this.guard = guard;
@@ -50,12 +66,40 @@ final class RabbitDelivery {
 		this.batch = data instanceof List;
 		// The listener may change its list
 		this.received = this.batch ? List.copyOf((List<Message>) data) : List.of((Message) data);
-		this.settlements = new Settlements((Channel) Objects.requireNonNull(invocation.getArguments()[0]),
-				container.getAcknowledgeMode(), this.received);
+		this.channel = (Channel) Objects.requireNonNull(invocation.getArguments()[0]);
+		this.channels = channels;
+		this.mode = container.getAcknowledgeMode();
+		this.settlements = new Settlements(this.channel, this.mode, this.received);
+	}
+
+	/** Call the listener behind the application's advice, which may hide its failure. */
+	static @Nullable Object reachListener(MethodInvocation invocation) throws Throwable {
+		if (!(invocation instanceof ProxyMethodInvocation proxied
+				&& proxied.getUserAttribute(ATTRIBUTE) instanceof RabbitDelivery delivery)) {
+			return invocation.proceed();
+		}
+		delivery.thrown = null;
+		ChainIndex index = new ChainIndex(invocation);
+		try {
+			return invocation.proceed();
+		}
+		catch (Throwable ex) {
+			delivery.thrown = ex;
+			delivery.guard.attemptFailed(ex);
+			// The retry of Spring AMQP 4 proceeds without a clone
+			index.rewind();
+			throw ex;
+		}
 	}
 
 	void deliver() throws Throwable {
-		deliver(this.received);
+		this.invocation.setUserAttribute(ATTRIBUTE, this);
+		try {
+			deliver(this.received);
+		}
+		finally {
+			this.channels.release(this.channel);
+		}
 	}
 
 	private void deliver(List<Message> messages) throws Throwable {
@@ -65,12 +109,17 @@ final class RabbitDelivery {
 			int delivered = open.size();
 			open = this.settlements.open(open);
 			if (this.ownHandler || isDecided(failure)) {
-				this.guard.passOn(failure);
+				if (this.ownHandler || !isKept(failure, open)) {
+					this.guard.passOn(failure);
+				}
 				throw fail(failure, open);
 			}
 			switch (open.isEmpty() ? Verdict.FAIL : this.guard.judge(failure, delivered, this.transacted)) {
 				case REPEAT -> {
 					if (!this.guard.pause(failure, this.transacted) || !this.settlements.isOpen()) {
+						if (this.mode.isAutoAck()) {
+							this.guard.abandon(failure);
+						}
 						throw requeuing(failure, open);
 					}
 					if (this.transacted || (this.guard.shouldMakeWay() && this.settlements.canRequeue(open))) {
@@ -84,13 +133,8 @@ final class RabbitDelivery {
 					this.settlements.acknowledge(open);
 					return;
 				}
-				case DISCARD -> {
-					if (this.transacted || !this.settlements.reject(open)) {
-						throw rejection(failure);
-					}
-					return;
-				}
 				case SPLIT -> {
+					this.guard.pauseBeforeSplit(failure);
 					for (Message message : open) {
 						deliver(List.of(message));
 						this.settlements.done(message);
@@ -104,21 +148,38 @@ final class RabbitDelivery {
 
 	/** Call the listener, and return its exception. */
 	private @Nullable Throwable attempt(List<Message> messages) throws IOException {
-		this.guard.begin(this.settlements.acknowledgers());
+		Delivery delivery = this.guard.begin(List.of());
+		// Spring AMQP itself rejects those of a batch that it cannot convert
+		Object exposed = (this.mode.isManual() || this.batch)
+				? this.channels.observe(this.channel, this.settlements.observer(delivery)) : this.channel;
 		try {
-			this.invocation
-				.invocableClone(this.settlements.forListener(),
-						this.batch ? new ArrayList<>(messages) : messages.get(0))
-				.proceed();
+			this.invocation.invocableClone(exposed, this.batch ? new ArrayList<>(messages) : messages.get(0)).proceed();
 		}
 		catch (Throwable ex) {
 			this.guard.end(ex);
+			if (!this.guard.isFromLock(ex)) {
+				reportHiddenFailure();
+			}
 			return ex;
 		}
+		reportHiddenFailure();
 		if (this.guard.end()) {
 			this.settlements.acknowledge(messages);
 		}
 		return null;
+	}
+
+	private void reportHiddenFailure() {
+		Throwable hidden = this.thrown;
+		if (hidden != null) {
+			this.guard.passOn(hidden);
+		}
+	}
+
+	/** Return whether the application requeues a refused message, without a limit. */
+	private boolean isKept(Throwable failure, List<Message> messages) {
+		return this.guard.isRefusal(failure) && !this.mode.isManual() && this.settlements.canRequeue(messages)
+				&& decision(failure).filter(ImmediateRequeueAmqpException.class::isInstance).isPresent();
 	}
 
 	/** The ordinary path may requeue a message for ever, which must not spin. */
@@ -132,10 +193,15 @@ final class RabbitDelivery {
 
 	/** Return whether the listener or its advice has said what becomes of the message. */
 	private static boolean isDecided(Throwable failure) {
+		return decision(failure).isPresent();
+	}
+
+	private static Optional<Throwable> decision(Throwable failure) {
 		return ListenerGuard.causes(failure)
-			.anyMatch((cause) -> cause instanceof AmqpRejectAndDontRequeueException
+			.filter((cause) -> cause instanceof AmqpRejectAndDontRequeueException
 					|| cause instanceof ImmediateRequeueAmqpException
-					|| cause instanceof ImmediateAcknowledgeAmqpException);
+					|| cause instanceof ImmediateAcknowledgeAmqpException)
+			.findFirst();
 	}
 
 	/**
@@ -145,10 +211,6 @@ final class RabbitDelivery {
 	private static AmqpException requeuing(Throwable failure, List<Message> messages) {
 		return new ListenerExecutionFailedException("A lock has refused the message",
 				new ImmediateRequeueAmqpException(failure), messages.toArray(Message[]::new));
-	}
-
-	private static AmqpException rejection(Throwable failure) {
-		return new AmqpRejectAndDontRequeueException("A lock has ended the listener", true, failure);
 	}
 
 }

@@ -5,14 +5,17 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 import com.rabbitmq.client.Channel;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.delivery.Delivery;
+import org.lockspring.internal.delivery.Settlement;
 import org.lockspring.internal.delivery.StandIn;
 
 import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessageProperties;
-import org.springframework.amqp.rabbit.connection.ChannelProxy;
 import org.springframework.amqp.support.AmqpHeaders;
 
 /**
@@ -20,10 +23,6 @@ import org.springframework.amqp.support.AmqpHeaders;
  * container will. The broker closes a channel that settles a message twice.
  */
 final class Settlements {
-
-	private static final Set<String> METHODS = Set.of("basicAck", "basicNack", "basicReject");
-
-	private static final List<Class<?>> CHANNELS = List.of(ChannelProxy.class, Channel.class);
 
 	/**
 	 * A quorum queue drops a message that has returned 20 times, a stream ignores its
@@ -50,30 +49,31 @@ final class Settlements {
 		this.lastTag = messages.stream().mapToLong(Settlements::tag).max().orElse(0);
 	}
 
-	List<Class<?>> acknowledgers() {
-		return this.mode.isManual() ? CHANNELS : List.of();
+	/** Return what notes the messages that the listener settles. */
+	StandIn.Observer observer(Delivery delivery) {
+		return (method, arguments, call) -> {
+			Settlement settlement = Settlement.of(method, arguments);
+			List<Long> tags = (settlement != null) ? covered(method, arguments) : List.of();
+			if (settlement == null || tags.isEmpty()) {
+				return call.proceed();
+			}
+			return delivery.settlements().settle(settlement, () -> {
+				this.settled.addAll(tags);
+				return call.proceed();
+			});
+		};
 	}
 
-	/** Return the channel for the listener, which notes what that settles. */
-	Object forListener() {
-		// Spring AMQP itself rejects those of a batch that it cannot convert
-		if (!this.mode.isManual() && this.messages.size() == 1) {
-			return this.channel;
+	/** A call may also be about the messages of earlier deliveries. */
+	private List<Long> covered(String method, @Nullable Object[] arguments) {
+		Stream<Long> tags = this.messages.stream().map(Settlements::tag);
+		if (arguments.length < 2 || !(arguments[0] instanceof Long last)) {
+			return tags.toList();
 		}
-		return StandIn.of(this.channel, (this.channel instanceof ChannelProxy) ? ChannelProxy.class : Channel.class,
-				(method, arguments, call) -> {
-					if (METHODS.contains(method) && arguments[0] instanceof Long last) {
-						boolean multiple = !method.equals("basicReject") && Boolean.TRUE.equals(arguments[1]);
-						this.settled.add(last);
-						if (multiple) {
-							this.messages.stream()
-								.map(Settlements::tag)
-								.filter((tag) -> tag < last || last == 0)
-								.forEach(this.settled::add);
-						}
-					}
-					return call.proceed();
-				});
+		if (method.equals("basicReject") || !Boolean.TRUE.equals(arguments[1])) {
+			return tags.filter(last::equals).toList();
+		}
+		return tags.filter((tag) -> tag <= last || last == 0).toList();
 	}
 
 	boolean isOpen() {
@@ -99,20 +99,6 @@ final class Settlements {
 		if (this.mode == AcknowledgeMode.AUTO && tag(message) != this.lastTag && claim(message)) {
 			this.channel.basicAck(tag(message), false);
 		}
-	}
-
-	/** Reject messages for good, and return {@code false} if the container has to. */
-	boolean reject(List<Message> failed) throws IOException {
-		for (Message message : failed) {
-			if (this.mode.isAutoAck() || !claim(message)) {
-				continue;
-			}
-			if (!this.mode.isManual() && tag(message) == this.lastTag) {
-				return false;
-			}
-			this.channel.basicReject(tag(message), false);
-		}
-		return true;
 	}
 
 	boolean canRequeue(List<Message> waiting) {

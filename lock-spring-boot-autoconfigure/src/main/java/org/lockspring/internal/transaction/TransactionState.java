@@ -51,6 +51,9 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	private boolean committed;
 
+	/** Unlike {@link #committed}, this outlasts the after-commit callbacks. */
+	private boolean succeeded;
+
 	private boolean lockedInCallback;
 
 	/** The latest failure of a lock in an after-commit callback. */
@@ -73,6 +76,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/** Note a new transaction, which is no savepoint. */
 	public static void begun(TransactionStatus status) {
 		innermost.set(new TransactionState(status));
+		Delivery.begun(status);
 	}
 
 	/** Run the last checks of a transaction, and note that it has passed them. */
@@ -149,6 +153,11 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return innermost() != null || TransactionCallbacks.current()
 			.filter((callbacks) -> callbacks.hasState(TransactionState.class))
 			.isPresent();
+	}
+
+	/** Return whether the thread runs a callback of a transaction that has committed. */
+	public static boolean isAfterCommit() {
+		return !statuses((state) -> state.succeeded).isEmpty();
 	}
 
 	/** Return whether the thread has an open transaction that is not read-only. */
@@ -293,6 +302,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		this.phase = Phase.COMPLETED;
 		this.committed = this.status != null && !this.status.isReadOnly();
 		if (this.committed) {
+			this.succeeded = true;
 			Delivery.committed();
 		}
 		if (this.terminable != null) {

@@ -1,7 +1,6 @@
-package org.lockspring.annotation;
+package org.lockspring.internal;
 
 import org.aopalliance.intercept.MethodInvocation;
-import org.lockspring.internal.PrivateMember;
 
 /**
  * The index of an invocation in its chain of advice. Advice that calls {@code proceed()}
@@ -9,15 +8,15 @@ import org.lockspring.internal.PrivateMember;
  * last advice, until the library puts a transaction behind it. Spring has no API that
  * would prevent this.
  */
-record ChainIndex(MethodInvocation invocation, int index) {
+public record ChainIndex(MethodInvocation invocation, int index) {
 
 	/** Remember the advice that is running. */
-	ChainIndex(MethodInvocation invocation) {
+	public ChainIndex(MethodInvocation invocation) {
 		this(invocation, (int) PrivateMember.CHAIN_INDEX.get(invocation).orElse(0));
 	}
 
 	/** Let the next {@code proceed()} of earlier advice return to this index. */
-	void rewind() {
+	public void rewind() {
 		PrivateMember.CHAIN_INDEX.set(this.invocation, this.index - 1);
 	}
 

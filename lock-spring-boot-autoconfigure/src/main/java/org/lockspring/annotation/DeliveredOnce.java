@@ -1,0 +1,111 @@
+package org.lockspring.annotation;
+
+import java.util.Objects;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRun;
+import org.lockspring.internal.delivery.Delivery;
+import org.lockspring.internal.delivery.ManualSettlements;
+import org.lockspring.internal.delivery.Run;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+/** Ties one call of a {@code once} method to the message that its thread handles. */
+final class DeliveredOnce {
+
+	private final LockedMethod method;
+
+	private final Reporter reporter;
+
+	private final Delivery.OnceCall call;
+
+	private final ManualSettlements settlements;
+
+	private ManualSettlements.@Nullable Attempt attempt;
+
+	private boolean forgotten;
+
+	private @Nullable LockRun found;
+
+	private DeliveredOnce(LockedMethod method, String key, Delivery delivery, Reporter reporter) {
+		this.method = method;
+		this.reporter = reporter;
+		this.call = delivery.beginOnce(method.method(), key, EventListeners.isGuarded(method));
+		this.settlements = delivery.settlements();
+	}
+
+	/**
+	 * Begin a call, and replace its arguments that can settle the message.
+	 * @return {@code null} outside a guarded listener
+	 */
+	static @Nullable DeliveredOnce begin(LockedMethod method, String key, @Nullable Object[] arguments,
+			Reporter reporter) {
+		Delivery delivery = Delivery.current();
+		if (delivery == null) {
+			EventListeners.checkUnguardedAcknowledgment(method, reporter);
+			return null;
+		}
+		if (method.isOnceInTransaction() && !delivery.settlements().intercept(method.method(), arguments)) {
+			EventListeners.checkHiddenAcknowledgment(method, reporter);
+		}
+		return new DeliveredOnce(method, key, delivery, reporter);
+	}
+
+	/** Run the method, in the transaction of its completion record. */
+	@Nullable Object run(AdvicePassage.Rest rest) throws Throwable {
+		this.call.starting();
+		ManualSettlements.Attempt running = this.settlements.begin();
+		this.attempt = null;
+		this.forgotten = false;
+		Object result;
+		try {
+			result = rest.proceed();
+		}
+		catch (Throwable ex) {
+			running.fail(ex);
+			throw ex;
+		}
+		running.end();
+		this.attempt = running;
+		if (running.hasDeclined() && !this.call.declined(running.hasReturnedAll())) {
+			forget();
+		}
+		return result;
+	}
+
+	/** Keep the next delivery from counting as a duplicate. */
+	private void forget() {
+		this.forgotten = true;
+		this.reporter.suspect(Risk.COMMIT_BEFORE_REFUSAL, this.method.toString(),
+				"it has rejected a message and returned normally. Its writes commit, but its work does not count as "
+						+ "done, so another delivery repeats them",
+				"To roll them back, throw an exception");
+	}
+
+	/** Return whether the run commits without a completion record. */
+	boolean isForgotten() {
+		return this.forgotten;
+	}
+
+	/** Note that the method has run, and that its own transaction has ended. */
+	void returned(Run run) {
+		this.call.returned(run);
+		if (this.attempt != null) {
+			this.attempt.release();
+		}
+	}
+
+	/** Note the completion record that keeps the method from running. */
+	void found(LockRun run) {
+		this.found = run;
+	}
+
+	/**
+	 * End a call whose work was done before.
+	 * @return the run whose result the caller gets; {@code null} for a real duplicate
+	 */
+	@Nullable Run endAsDuplicate() {
+		return this.call.foundDone(Objects.requireNonNull(this.found));
+	}
+
+}
