@@ -57,6 +57,7 @@ final class MovedClasses {
 			restclient.autoconfigure.RestClientAutoConfiguration autoconfigure.web.client.RestClientAutoConfiguration
 			restclient.autoconfigure.RestClientSsl autoconfigure.web.client.RestClientSsl
 			servlet.autoconfigure.MultipartAutoConfiguration autoconfigure.web.servlet.MultipartAutoConfiguration
+			tomcat.TomcatContextCustomizer web.embedded.tomcat.TomcatContextCustomizer
 			tomcat.autoconfigure.servlet.TomcatServletWebServerAutoConfiguration autoconfigure.web.servlet.ServletWebServerFactoryAutoConfiguration
 			transaction.autoconfigure.TransactionAutoConfiguration autoconfigure.transaction.TransactionAutoConfiguration
 			transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration autoconfigure.transaction.TransactionManagerCustomizationAutoConfiguration

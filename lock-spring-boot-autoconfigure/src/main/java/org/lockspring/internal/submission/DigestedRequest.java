@@ -7,22 +7,16 @@ import java.io.UncheckedIOException;
 import java.io.UnsupportedEncodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.util.Collections;
-import java.util.Enumeration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.ServletInputStream;
 import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
-import jakarta.servlet.http.HttpServletRequestWrapper;
 import org.jspecify.annotations.Nullable;
 
 import org.springframework.util.Assert;
-import org.springframework.util.StringUtils;
 import org.springframework.web.util.WebUtils;
 
 /**
@@ -30,10 +24,13 @@ import org.springframework.web.util.WebUtils;
  * body itself, the handler still gets all of it: as a stream, and a form also as
  * parameters, which the container no longer parses then.
  */
-final class DigestedRequest extends HttpServletRequestWrapper {
+final class DigestedRequest extends FormRequest {
 
 	/** Servers accept less by default. */
 	private static final int MAX_FORM = 16 * 1024 * 1024;
+
+	/** The request without the parameters of a forward or an include. */
+	private final HttpServletRequest received;
 
 	private final ServletResponse response;
 
@@ -43,7 +40,7 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 
 	private @Nullable BufferedReader reader;
 
-	private @Nullable Map<String, String[]> parameters;
+	private Map<String, List<String>> fields = Map.of();
 
 	private boolean parametersAsked;
 
@@ -56,6 +53,7 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 
 	DigestedRequest(HttpServletRequest request, ServletResponse response, SubmissionRules rules) {
 		super(request);
+		this.received = request;
 		this.response = response;
 		this.digest = new BodyDigest(() -> rules.mayGuard(request.getAttribute(ServletSentRequest.HANDLER)));
 	}
@@ -106,18 +104,14 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 	private void addParameters(byte[] form, Charset charset) {
 		// MockMvc offers a form both as a stream and as parameters
 		if (!hasParsedForm()) {
-			Map<String, String[]> all = new LinkedHashMap<>(super.getParameterMap());
-			FormFields.parse(new String(form, charset), charset)
-				.forEach((name, values) -> all.merge(name, values.toArray(String[]::new),
-						StringUtils::concatenateStringArrays));
-			this.parameters = Collections.unmodifiableMap(all);
+			this.fields = FormFields.parse(new String(form, charset), charset);
 		}
 	}
 
 	/** Once the stream has been asked for, the container parses only the query. */
 	private boolean hasParsedForm() {
-		return super.getParameterMap().values().stream().mapToInt((values) -> values.length).sum() > FormFields
-			.count(getQueryString());
+		return this.received.getParameterMap().values().stream().mapToInt((values) -> values.length).sum() > FormFields
+			.count(this.received.getQueryString());
 	}
 
 	private DigestedStream stream() throws IOException {
@@ -167,11 +161,12 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 	@Override
 	public AsyncContext startAsync() {
 		// The context would otherwise hold the original request, whose body is gone
-		return (this.stream != null && this.stream.isAhead()) ? startAsync(this, this.response) : super.startAsync();
+		boolean read = !this.fields.isEmpty() || (this.stream != null && this.stream.isAhead());
+		return read ? startAsync(this, this.response) : super.startAsync();
 	}
 
-	/** Return the parameters; {@code null} if they are those of the container. */
-	private @Nullable Map<String, String[]> parameters() {
+	@Override
+	Map<String, List<String>> form() {
 		this.parametersAsked = true;
 		if (this.formBegun) {
 			try {
@@ -183,32 +178,23 @@ final class DigestedRequest extends HttpServletRequestWrapper {
 				throw new UncheckedIOException(ex);
 			}
 		}
-		return this.parameters;
+		return this.fields;
 	}
 
-	@Override
-	public Map<String, String[]> getParameterMap() {
-		Map<String, String[]> own = parameters();
-		return (own != null) ? own : super.getParameterMap();
-	}
+	/** Return the request of a later dispatch, with the form that the guard has read. */
+	HttpServletRequest addFormTo(HttpServletRequest dispatched) {
+		if ((this.fields.isEmpty() && !this.formBegun)
+				|| WebUtils.getNativeRequest(dispatched, FormRequest.class) != null) {
+			return dispatched;
+		}
+		return new FormRequest(dispatched) {
 
-	@Override
-	public Enumeration<String> getParameterNames() {
-		Map<String, String[]> own = parameters();
-		return (own != null) ? Collections.enumeration(own.keySet()) : super.getParameterNames();
-	}
+			@Override
+			Map<String, List<String>> form() {
+				return DigestedRequest.this.form();
+			}
 
-	@Override
-	public String @Nullable [] getParameterValues(String name) {
-		Map<String, String[]> own = parameters();
-		return (own != null) ? own.get(name) : super.getParameterValues(name);
-	}
-
-	@Override
-	public @Nullable String getParameter(String name) {
-		Map<String, String[]> own = parameters();
-		return (own == null) ? super.getParameter(name)
-				: Optional.ofNullable(own.get(name)).map((values) -> values[0]).orElse(null);
+		};
 	}
 
 }
