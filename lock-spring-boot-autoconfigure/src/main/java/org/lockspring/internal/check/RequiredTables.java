@@ -22,12 +22,22 @@ import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.ApplicationArguments;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.core.Ordered;
 
 /**
  * Checks at startup that annotated methods and adapters can use their tables, and names
  * all that they cannot. A database that does not respond does not stop the application.
+ * <p>
+ * A table that only adapters need may be created until the application is ready, for
+ * example by a runner.
  */
-public final class RequiredTables implements SmartInitializingSingleton, AopInfrastructureBean {
+public final class RequiredTables implements SmartInitializingSingleton,
+		ApplicationListener<AvailabilityChangeEvent<ReadinessState>>, Ordered, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(RequiredTables.class);
 
@@ -38,6 +48,8 @@ public final class RequiredTables implements SmartInitializingSingleton, AopInfr
 	private final LockTables tables;
 
 	private boolean checked;
+
+	private volatile List<Need> postponed = List.of();
 
 	public RequiredTables(ListableBeanFactory beanFactory, LockTables tables) {
 		this.beanFactory = beanFactory;
@@ -58,9 +70,44 @@ public final class RequiredTables implements SmartInitializingSingleton, AopInfr
 		}
 		this.checked = true;
 		List<Unusable> unusable = needs(definitions).flatMap(RequiredTables::tryToUse).toList();
-		if (!unusable.isEmpty()) {
+		if (!unusable.stream().map(Unusable::need).allMatch(this::canWait)) {
 			throw failure(unusable);
 		}
+		this.postponed = unusable.stream().map(Unusable::need).toList();
+	}
+
+	/** Only a context that {@code SpringApplication} runs announces that it is ready. */
+	private boolean canWait(Need need) {
+		LockUsers users = new LockUsers(this.beanFactory);
+		List<String> adapters = Stream.of(LockMode.values()).flatMap((mode) -> users.adapters(mode).stream()).toList();
+		return adapters.containsAll(need.methods())
+				&& this.beanFactory.getBeanNamesForType(ApplicationArguments.class, false, false).length > 0;
+	}
+
+	/** This event follows the runners, and all listeners of the ready event. */
+	@Override
+	public void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
+		List<Need> needs = this.postponed;
+		if (!needs.isEmpty() && event.getState() == ReadinessState.ACCEPTING_TRAFFIC
+				&& event.getSource() instanceof ApplicationContext context
+				&& context.getAutowireCapableBeanFactory().equals(this.beanFactory)) {
+			this.postponed = List.of();
+			List<Unusable> unusable = needs.stream().flatMap(RequiredTables::tryToUse).toList();
+			if (!unusable.isEmpty()) {
+				throw failure(unusable);
+			}
+		}
+	}
+
+	/** A failure must stop the start before a probe sees the application as ready. */
+	@Override
+	public int getOrder() {
+		return HIGHEST_PRECEDENCE;
+	}
+
+	@Override
+	public boolean supportsAsyncExecution() {
+		return false;
 	}
 
 	private Stream<Need> needs(LockDefinitionValidator definitions) {
