@@ -29,10 +29,23 @@ class WebLockTests {
 
 	@Test
 	void rejectsADuplicate(@Autowired Comments comments) {
-		comments.add(new Comments.Comment("first"));
+		comments.add(new Comments.Comment("first"), () -> "ann");
 		this.faults.makeDuplicates();
 		assertThatExceptionOfType(LockNotAcquiredException.class)
-			.isThrownBy(() -> comments.add(new Comments.Comment("second")));
+			.isThrownBy(() -> comments.add(new Comments.Comment("second"), () -> "ann"));
+	}
+
+	@Test
+	void userIsRecognizedAtAnotherAddress(@Autowired MockMvcTester mvc) {
+		assertThat(comment(mvc, "192.0.2.1").principal(() -> "ann")).hasStatusOk();
+		assertThat(comment(mvc, "192.0.2.2").principal(() -> "ann")).hasStatus(409);
+		assertThat(comment(mvc, "192.0.2.2").principal(() -> "bob")).hasStatusOk();
+		assertThat(comment(mvc, "192.0.2.2")).hasStatusOk();
+	}
+
+	private static MockMvcTester.MockMvcRequestBuilder comment(MockMvcTester mvc, String address) {
+		return mvc.post().uri("/comments").header("X-Forwarded-For", address).contentType("application/json")
+			.content("{\"text\": \"Hello\"}");
 	}
 
 	@Test

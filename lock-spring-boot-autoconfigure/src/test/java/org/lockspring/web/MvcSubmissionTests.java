@@ -247,6 +247,12 @@ class MvcSubmissionTests extends SubmissionContract {
 			return "done";
 		}
 
+		@PostMapping("/roam")
+		@Guarded
+		public String roam() {
+			return "done";
+		}
+
 		@PostMapping("/bean")
 		@Guarded
 		public String bean(Item item) {

@@ -155,6 +155,12 @@ class ReactiveSubmissionTests extends SubmissionContract {
 			return Mono.just("done");
 		}
 
+		@PostMapping("/roam")
+		@Guarded
+		public Mono<String> roam() {
+			return Mono.just("done");
+		}
+
 		@PostMapping("/bean")
 		@Guarded
 		public Mono<String> bean(Item item) {

@@ -198,10 +198,29 @@ abstract class SubmissionContract {
 	}
 
 	@Test
+	void differentAddressIsReportedOnlyForEqualTokens() {
+		IntFunction<Click> from = (host) -> new Click("/roam").header("X-Forwarded-For", "192.0.2." + host)
+			.header("X-Real-IP", "192.0.2." + host)
+			.header("CDN-Loop", "cdn");
+		Stream
+			.of(from.apply(1), from.apply(2), from.apply(3).header("X-Token", "ann"),
+					from.apply(4).header("X-Token", "bob"))
+			.forEach((click) -> this.servers.send(0, click));
+		assertThat(this.servers.reports("#roam")).isEmpty();
+		Click again = from.apply(5).header("X-Token", "ann").header("Cookie", "ai_session=2");
+		assertThat(this.servers.send(0, again).statusCode()).isEqualTo(200);
+		assertThat(this.servers.reports("#roam")).singleElement()
+			.asString()
+			.contains("the address 'x-forwarded-for'")
+			.doesNotContain("192.0.2", "x-token");
+	}
+
+	@Test
 	void correctionOfAFailedRequestIsNotReported() {
 		for (String attempt : List.of("1", "2")) {
-			assertThat(this.servers.send(0, new Click("/wrapped?code=402").header("X-Card", attempt)).statusCode())
-				.isEqualTo(200);
+			assertThat(this.servers
+				.send(0, new Click("/wrapped?code=402").header("X-Token", "ann").header("X-Card", attempt))
+				.statusCode()).isEqualTo(200);
 		}
 		assertThat(this.servers.reports("#wrapped")).isEmpty();
 	}

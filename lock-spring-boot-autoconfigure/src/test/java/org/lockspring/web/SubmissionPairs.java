@@ -41,7 +41,7 @@ final class SubmissionPairs {
 			"X-B3-TraceId", "uber-trace-id", "X-Cloud-Trace-Context", "sw8", "x-datadog-parent-id", "X-Request-Id",
 			"requestId", "X-Correlation-ID", "X-Amzn-Trace-Id", "X-Amz-Cf-Id", "CF-Ray", "X-Azure-Ref", "X-Varnish",
 			"X-Request-Start", "x-envoy-attempt-count", "X-Forwarded-Server", "Via", "X-Timestamp", "X-Nonce", "sign",
-			"X-Ca-Signature", "X-XSRF-TOKEN", "Referer");
+			"X-Ca-Signature", "DPoP", "X-XSRF-TOKEN", "Referer");
 
 	private final Random random;
 

@@ -29,7 +29,7 @@ public record IgnoredNames(List<String> headers, List<String> cookies, List<Stri
 			"x-(forwarded-)?(proto|scheme|port|server)|x-forwarded-for",
 			// Clients
 			"(.*-)?(" + PER_REQUEST + "|time|captcha(-(token|code|id))?|requestverificationtoken)",
-			"x-amz-(date|content-sha256)|amz-sdk-.*",
+			"x-amz-(date|content-sha256)|amz-sdk-.*|dpop",
 			// Tracers
 			"(.*-)?(trace|traceparent|tracestate|trace-context)|baggage|b3|x-b3-.*|sw8(-.*)?|x-datadog-.*",
 			"newrelic|x-newrelic-transaction|request-context|ot-tracer-.*|x-ot-span-context|x-instana-[tsl]",

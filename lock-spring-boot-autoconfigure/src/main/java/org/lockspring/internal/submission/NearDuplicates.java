@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class NearDuplicates {
 
-	/** Other users' requests arrive between two clicks. */
-	private static final int MAX_REQUESTS = 200;
+	/** Other users' requests arrive between two clicks, each with up to two digests. */
+	private static final int MAX_REQUESTS = 400;
 
 	private static final int MAX_VALUES = 100;
 

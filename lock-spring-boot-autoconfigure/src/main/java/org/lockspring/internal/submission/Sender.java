@@ -8,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.HostName;
 
 import org.springframework.util.StringUtils;
@@ -26,6 +27,11 @@ record Sender(Map<String, String> known, Map<String, String> unknown) {
 
 	private static final Pattern OF_THE_CLIENT = Pattern
 		.compile("header (user-agent|origin|dnt|(accept|content|sec|if)(-.*)?|x-requested-with|(x-forwarded-)?host)");
+
+	private static final String IDENTITY = "identity";
+
+	private static final Pattern TOKEN = Pattern.compile("token|auth|sess|jwt|ticket|key|user",
+			Pattern.CASE_INSENSITIVE);
 
 	private static final Pattern BOUNDARY = Pattern.compile(";\\s*boundary=[^;]*", Pattern.CASE_INSENSITIVE);
 
@@ -75,8 +81,35 @@ record Sender(Map<String, String> known, Map<String, String> unknown) {
 					sent.get("cookie session"), sent.get(ADDRESS))
 			.filter(StringUtils::hasText)
 			.findFirst()
-			.ifPresent((identity) -> known.put("identity", identity));
+			.ifPresent((identity) -> known.put(IDENTITY, identity));
 		return new Sender(known, sent);
+	}
+
+	/**
+	 * Return the known values with the request's tokens in place of its address. Tokens
+	 * are guessed from their names, so this may decide a report, but never a rejection.
+	 * @param values the unknown values, with the parameters
+	 * @return {@code null} if there is no token, or the sender is not known by its
+	 * address
+	 */
+	@Nullable Map<String, String> knownByToken(Map<String, String> values) {
+		Map<String, String> tokens = new TreeMap<>(values);
+		tokens.keySet().removeIf(TOKEN.asPredicate().negate());
+		if (!tokens.keySet().stream().allMatch(Sender::isCookie)) {
+			// Monitoring agents have session cookies that change with each click
+			tokens.keySet().removeIf(Sender::isCookie);
+		}
+		String identity = this.known.get(IDENTITY);
+		if (tokens.isEmpty() || identity == null || !identity.equals(this.unknown.get(ADDRESS))) {
+			return null;
+		}
+		tokens.putAll(this.known);
+		tokens.remove(IDENTITY);
+		return tokens;
+	}
+
+	static boolean isCookie(String name) {
+		return name.startsWith("cookie ");
 	}
 
 	/** Return the cookies, also those that the server rejects as malformed. */

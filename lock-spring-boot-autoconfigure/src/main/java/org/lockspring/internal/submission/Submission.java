@@ -1,6 +1,7 @@
 package org.lockspring.internal.submission;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -69,8 +70,8 @@ public final class Submission {
 		known.put("route", this.request.route());
 		known.put("user", (user != null) ? user.digest() : "");
 		known.put("key", (key != null) ? key.digest() : "");
-		if (bySender) {
-			Sender sender = Sender.of(this.request, this.method.rules().ignored());
+		Sender sender = bySender ? Sender.of(this.request, this.method.rules().ignored()) : null;
+		if (sender != null) {
 			known.put("sender", sender.known());
 			unknown.putAll(sender.unknown());
 		}
@@ -94,10 +95,18 @@ public final class Submission {
 						? FourthFormatKey.of(this.request, (user != null) ? user.texts() : null, content) : null;
 		boolean bound = arguments != null && key == null && this.method.bound().body();
 		// The arguments stand in for the body, which may be encrypted anew for each click
-		String similar = ValueDigest.ofAll(common, bound ? content : body);
-		this.method.compare(similar, unknown);
+		List<String> similar = new ArrayList<>();
+		similar.add(ValueDigest.ofAll(common, bound ? content : body));
+		Map<String, String> byToken = (sender != null) ? sender.knownByToken(unknown) : null;
+		if (byToken != null) {
+			known.put("sender", byToken);
+			// Files would be read a second time
+			known.replaceAll((name, value) -> name.startsWith("upload ") ? this.request.size() : value);
+			similar.add(ValueDigest.ofAll(known, bound ? content : body));
+		}
+		similar.forEach((digest) -> this.method.compare(digest, unknown));
 		String sent = ValueDigest.ofAll(whole, body);
-		return new Identity(sent, arguments, bound ? whole : sent, () -> this.method.forget(similar));
+		return new Identity(sent, arguments, bound ? whole : sent, () -> similar.forEach(this.method::forget));
 	}
 
 	private Object body() {
