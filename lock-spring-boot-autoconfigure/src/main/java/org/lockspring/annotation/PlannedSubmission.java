@@ -50,7 +50,8 @@ record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, 
 		String arguments = identity.arguments();
 		return new SubmissionLocks(request(identity.sent()),
 				(arguments != null) ? SubmissionLabels.labeled(request(arguments), identity.label()) : null,
-				(result) -> submission.hasFailed(result, this::isFailure), submission::hasSentError, identity.forget());
+				identity.ordinary(), (result) -> submission.hasFailed(result, this::isFailure),
+				submission::hasSentError, identity.forget());
 	}
 
 	LockKeyException outsideOfRequest(LockKeyException ex) {

@@ -17,6 +17,9 @@ public final class StoredOwner {
 
 	private static final int MAX_LENGTH = 255;
 
+	/** How much of a digest the label of a submission replaces. 100 bits remain. */
+	private static final int LABEL_LENGTH = 39;
+
 	private StoredOwner() {
 	}
 
@@ -61,7 +64,11 @@ public final class StoredOwner {
 	 * @return whether both identify the same acquisition
 	 */
 	public static boolean matches(String stored, String owner) {
-		return stored.equals(owner) || stored.equals(digest(owner));
+		if (stored.equals(owner)) {
+			return true;
+		}
+		String digest = digest(owner);
+		return stored.equals(digest) || stored.endsWith(" " + digest.substring(LABEL_LENGTH));
 	}
 
 }

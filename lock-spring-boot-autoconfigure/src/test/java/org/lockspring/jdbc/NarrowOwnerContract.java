@@ -13,6 +13,7 @@ import javax.sql.DataSource;
 import io.r2dbc.spi.ConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockHolder;
 import org.lockspring.LockLease;
@@ -27,6 +28,8 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.Submissions;
+import org.lockspring.internal.keys.SubmissionLabels;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.springframework.core.io.ClassPathResource;
@@ -147,6 +150,19 @@ abstract class NarrowOwnerContract {
 		LockTemplate template = template();
 		try (LockLease lease = template.acquireDetached(REQUEST)) {
 			assertThat(template.revoke("k", heldLocks().find("k").orElseThrow().owner(), "stuck")).isTrue();
+			assertThat(lease.isValid()).isFalse();
+		}
+	}
+
+	@Test
+	@Tag("extended")
+	void submissionKeepsItsLabelAndCanBeRevoked() {
+		LockTemplate template = template();
+		LockRequest submission = LockRequest.of("k").withName(Submissions.name("Shop#buy")).withCaller("Shop#buy");
+		try (LockLease lease = template.acquireDetached(SubmissionLabels.labeled(submission, "1a2b3c4d"))) {
+			String owner = heldLocks().find("k").orElseThrow().owner();
+			assertThat(owner).startsWith("#1a2b3c4d ? since ").hasSize(64);
+			assertThat(template.revoke("k", owner, "stuck")).isTrue();
 			assertThat(lease.isValid()).isFalse();
 		}
 	}

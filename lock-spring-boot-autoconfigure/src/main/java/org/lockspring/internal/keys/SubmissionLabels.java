@@ -42,10 +42,12 @@ public final class SubmissionLabels {
 	/**
 	 * Return whether the holder of a lock on arguments has made the same submission. An
 	 * instance of format 4 writes no label. If the store does not tell, it has not.
+	 * @param ordinary the answer if a narrow column has only a digest of the owner, which
+	 * releases 4 and 5 write alike
 	 */
-	public static boolean isSame(LockRequest request, @Nullable LockHolder holder) {
+	public static boolean isSame(LockRequest request, @Nullable LockHolder holder, boolean ordinary) {
 		if (holder == null || holder.since() == null) {
-			return false;
+			return holder != null && ordinary;
 		}
 		Matcher label = LABELED.matcher(holder.instance());
 		return !label.matches() || label.group(1).equals(request.busyMessage());

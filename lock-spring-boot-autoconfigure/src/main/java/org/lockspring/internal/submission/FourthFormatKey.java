@@ -17,8 +17,11 @@ import org.springframework.util.StringUtils;
  * The digest in the key of a submission in storage format 4. Instances of that format
  * compute the same, so nothing here may change. Different senders can share it: the
  * {@link Identity#label() label} tells them apart.
+ *
+ * @param digest the digest
+ * @param sender the values in it that describe the sender, by their names
  */
-final class FourthFormatKey {
+record FourthFormatKey(String digest, Map<String, String> sender) {
 
 	private static final Predicate<String> TENANT = finds("tenant|^origin$|^x-forwarded-host$");
 
@@ -34,20 +37,16 @@ final class FourthFormatKey {
 			+ "|connection|cookie|date|expect|forwarded|host|http2-settings|pragma|priority|referer|te"
 			+ "|transfer-encoding|upgrade|via|x-real-ip)$");
 
-	private FourthFormatKey() {
-	}
-
 	/**
-	 * Return the digest.
+	 * Return the key.
 	 * @param user {@code null} to find the user in the request
 	 * @param content the texts of the key, or the digests of the arguments
 	 */
-	static String of(SentRequest request, @Nullable List<String> user, Object content) {
+	static FourthFormatKey of(SentRequest request, @Nullable List<String> user, Object content) {
 		if (user != null) {
-			return digest(request, user, content);
+			return new FourthFormatKey(digest(request, user, content), Map.of());
 		}
 		Map<String, String> sent = new TreeMap<>(request.firstHeaders());
-		String address = sent.getOrDefault("x-forwarded-for", request.address()).split(",", 2)[0];
 		request.cookies().forEach((name, value) -> sent.put("cookie " + name.toLowerCase(Locale.ROOT), value));
 		for (String parameter : Objects.requireNonNullElse(request.query(), "").split("&", -1)) {
 			String name = "parameter " + parameter.split("=", 2)[0].toLowerCase(Locale.ROOT);
@@ -64,10 +63,31 @@ final class FourthFormatKey {
 			known.put("principal", principal);
 		}
 		else if (known.keySet().stream().noneMatch(CREDENTIAL)) {
-			known.put("address", address);
+			known.put("address", address(request));
 			unknown = select(sent, STANDARD.or(known::containsKey).negate());
 		}
-		return ValueDigest.ofAll(digest(request, known, content), unknown);
+		Map<String, String> sender = new TreeMap<>(known);
+		sender.putAll(unknown);
+		return new FourthFormatKey(ValueDigest.ofAll(digest(request, known, content), unknown), sender);
+	}
+
+	/**
+	 * Return whether this key leaves out no header or parameter that may name another
+	 * user. The address, cookies and a principal's credential come with any request.
+	 * @param unknown the {@linkplain Sender#unknown() values of unknown meaning}
+	 */
+	boolean covers(Map<String, String> unknown, SentRequest request) {
+		return unknown.entrySet().stream().allMatch((value) -> {
+			String name = value.getKey();
+			// Proxies repeat the principal and the address in headers of their own
+			return name.equals(Sender.ADDRESS) || Sender.isCookie(name) || name.equals("header authorization")
+					|| this.sender.containsKey(StringUtils.delete(name, "header ").toLowerCase(Locale.ROOT))
+					|| value.getValue().equals(request.principal()) || value.getValue().equals(address(request));
+		});
+	}
+
+	private static String address(SentRequest request) {
+		return request.firstHeaders().getOrDefault("x-forwarded-for", request.address()).split(",", 2)[0];
 	}
 
 	/** Return whether a parameter of the query is a part of the sender. */

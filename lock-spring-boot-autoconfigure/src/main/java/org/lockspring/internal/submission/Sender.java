@@ -23,7 +23,7 @@ import org.springframework.util.StringUtils;
  */
 record Sender(Map<String, String> known, Map<String, String> unknown) {
 
-	private static final String ADDRESS = "address x-forwarded-for";
+	static final String ADDRESS = "address x-forwarded-for";
 
 	private static final Pattern OF_THE_CLIENT = Pattern
 		.compile("header (user-agent|origin|dnt|(accept|content|sec|if)(-.*)?|x-requested-with|(x-forwarded-)?host)");

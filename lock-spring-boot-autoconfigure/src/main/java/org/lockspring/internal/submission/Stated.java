@@ -41,6 +41,11 @@ public record Stated(String digest, boolean complete, @Nullable List<String> tex
 		return new Stated(digest(value, (type) -> true), !hasEmptyPart(value), texts);
 	}
 
+	/** Return whether this is a list, whose order and repetitions format 4 drops. */
+	boolean hasSeveralTexts() {
+		return this.texts != null && this.texts.size() > 1;
+	}
+
 	private static String digest(@Nullable Object value, Predicate<Class<?>> byText) {
 		return new ValueDigest((part) -> {
 			if (part instanceof Collection<?> || part instanceof Map<?, ?> || part instanceof Optional<?>

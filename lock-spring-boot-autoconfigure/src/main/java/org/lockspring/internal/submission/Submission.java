@@ -90,7 +90,7 @@ public final class Submission {
 		String common = ValueDigest.ofAll(known);
 		String whole = ValueDigest.ofAll(common, unknown);
 		Object content = (key != null) ? key.texts() : smallArguments();
-		String arguments = (content != null && this.method.rules().comparesArguments()
+		FourthFormatKey arguments = (content != null && this.method.rules().comparesArguments()
 				&& (user == null || user.texts() != null))
 						? FourthFormatKey.of(this.request, (user != null) ? user.texts() : null, content) : null;
 		boolean bound = arguments != null && key == null && this.method.bound().body();
@@ -106,7 +106,10 @@ public final class Submission {
 		}
 		similar.forEach((digest) -> this.method.compare(digest, unknown));
 		String sent = ValueDigest.ofAll(whole, body);
-		return new Identity(sent, arguments, bound ? whole : sent, () -> similar.forEach(this.method::forget));
+		boolean ordinary = arguments != null && arguments.covers(unknown, this.request) && (bound || "".equals(body))
+				&& (key == null || !key.hasSeveralTexts()) && (user == null || !user.hasSeveralTexts());
+		return new Identity(sent, (arguments != null) ? arguments.digest() : null, bound ? whole : sent, ordinary,
+				() -> similar.forEach(this.method::forget));
 	}
 
 	private Object body() {
