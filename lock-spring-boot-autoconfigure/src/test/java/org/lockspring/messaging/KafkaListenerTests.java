@@ -160,6 +160,11 @@ class KafkaListenerTests extends ListenerContract {
 	}
 
 	@Override
+	boolean hasGivenUp(String queue) throws Exception {
+		return hasAcknowledgedAll(queue);
+	}
+
+	@Override
 	List<String> deadLetters() {
 		return List.of();
 	}

@@ -363,8 +363,8 @@ abstract class ListenerContract {
 	@Test
 	void listenerThatAlwaysLosesItsLockEndsAtTheOrdinaryLimit() throws Exception {
 		play("script-losing", () -> twoSteps(Integer.MAX_VALUE));
-		await().until(() -> stored(id("first")) > 1 && hasAcknowledgedAll("script-losing"));
-		assertThat(stored(id("first"))).isLessThanOrEqualTo(10);
+		await().until(() -> hasGivenUp("script-losing"));
+		assertThat(stored(id("first"))).isBetween(2, 10);
 		assertThat(stored(id("second"))).isZero();
 	}
 
@@ -531,11 +531,13 @@ abstract class ListenerContract {
 			attempts.incrementAndGet();
 			this.instances.get(0).getBean(NamedLocks.class).extend(id("document"), "ann", LongTtl.VALUE);
 		});
-		await().until(() -> attempts.get() > 1);
-		Inbox.scripts.put(id("last"), () -> this.inbox.store(id("last")));
-		send("script", List.of(id("last")));
-		await().until(() -> stored(id("last")) == 1 && hasAcknowledgedAll("script"));
-		assertThat(attempts).hasValueLessThanOrEqualTo(10);
+		await().until(() -> hasGivenUp("script"));
+		assertThat(attempts).hasValueBetween(2, 10);
+	}
+
+	/** Return whether the message of this test's script has used up its attempts. */
+	boolean hasGivenUp(String queue) throws Exception {
+		return deadLetters().contains(id("script"));
 	}
 
 	@Test

@@ -200,6 +200,30 @@ class RabbitListenerTests extends ListenerContract {
 	}
 
 	@Test
+	void messageThatAlwaysLosesItsLockDoesNotKeepItsBatchFromRunning() {
+		Inbox.scripts.put(id("script"), () -> twoSteps(Integer.MAX_VALUE));
+		Inbox.scripts.put(id("2"), () -> this.inbox.storeOnce(id("after")));
+		send("script-batch", List.of(id("script"), id("2")));
+		await().until(() -> hasGivenUp("script-batch"));
+		await().until(() -> stored(id("after")) == 1 && hasAcknowledgedAll("script-batch"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "classic-manual", "script-both" })
+	void manualListenerThatLosesItsLockGetsItsMessageAgain(String queue) throws Exception {
+		play(queue, () -> twoSteps(1));
+		await().until(() -> stored(id("second")) == 1 && hasAcknowledgedAll(queue));
+	}
+
+	@Test
+	void duplicateOfAnInnerCallEndsInATransactionToo() throws Exception {
+		this.inbox.storeOnce(id("done"));
+		play("script-both", () -> this.inbox.storeOnce(id("done")));
+		await().until(() -> hasGivenUp("script-both"));
+		assertThat(Attempts.of(id("done"))).isEqualTo(2);
+	}
+
+	@Test
 	void rejectionKeepsItsWritesAndItsMessageRunsWhenItComesBack() throws Exception {
 		play("script-settling", () -> {
 			this.inbox.store(id("complaint"));

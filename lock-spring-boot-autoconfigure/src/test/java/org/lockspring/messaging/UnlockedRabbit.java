@@ -39,8 +39,13 @@ class UnlockedRabbit extends Unlocked {
 		factory.setDefaultRequeueRejected(false);
 		factory.setReceiveTimeout(100L);
 		factory.setTaskExecutor(new SimpleAsyncTaskExecutor("unlocked"));
-		factory.setContainerCustomizer(
-				(container) -> container.setChannelTransacted(container.getQueueNames()[0].endsWith("transacted")));
+		return factory;
+	}
+
+	@Bean
+	static SimpleRabbitListenerContainerFactory transacted(ConnectionFactory connections) {
+		SimpleRabbitListenerContainerFactory factory = rabbitListenerContainerFactory(connections);
+		factory.setChannelTransacted(true);
 		return factory;
 	}
 
@@ -70,7 +75,7 @@ class UnlockedRabbit extends Unlocked {
 
 	@RabbitListener(queues = "${side}-auto")
 	@RabbitListener(queues = "${side}-none", ackMode = "NONE")
-	@RabbitListener(queues = "${side}-transacted")
+	@RabbitListener(queues = "${side}-transacted", containerFactory = "transacted")
 	void single(String message, Channel channel) {
 		// Workers synchronize on it
 		if (this.channels.add(channel)) {

@@ -97,6 +97,11 @@ public final class ListenerGuard {
 		return outcome != LockOutcome.NONE && outcome != LockOutcome.INCURABLE;
 	}
 
+	/** Return whether the listener has started, because its own work was not done. */
+	public boolean hasRun() {
+		return !delivery().isDuplicate();
+	}
+
 	public boolean isFromLock(Throwable failure) {
 		return outcome(failure) != LockOutcome.NONE;
 	}
@@ -204,8 +209,7 @@ public final class ListenerGuard {
 	}
 
 	/**
-	 * Wait before the messages of a split batch, unless their first delivery has left
-	 * nothing to repeat.
+	 * Wait before the messages of a split batch, if they would repeat a commit.
 	 */
 	public void pauseBeforeSplit(Throwable failure) {
 		LockOutcome outcome = outcome(failure);

@@ -112,9 +112,12 @@ final class RabbitDelivery {
 				if (this.ownHandler || !isKept(failure, open)) {
 					this.guard.passOn(failure);
 				}
-				throw fail(failure, open);
+				slowDown(failure, open);
+				throw failure;
 			}
-			switch (open.isEmpty() ? Verdict.FAIL : this.guard.judge(failure, delivered, this.transacted)) {
+			boolean hasRun = this.guard.hasRun();
+			switch (open.isEmpty() ? Verdict.FAIL
+					: this.guard.judge(failure, delivered, this.transacted && delivered > 1)) {
 				case REPEAT -> {
 					if (!this.guard.pause(failure, this.transacted) || !this.settlements.isOpen()) {
 						if (this.mode.isAutoAck()) {
@@ -130,19 +133,48 @@ final class RabbitDelivery {
 					}
 				}
 				case ACKNOWLEDGE -> {
+					if (this.transacted && hasRun) {
+						// An acknowledgment would commit what the duplicate has sent
+						throw new AmqpRejectAndDontRequeueException("The message is a duplicate", true, failure);
+					}
 					this.settlements.acknowledge(open);
 					return;
 				}
 				case SPLIT -> {
 					this.guard.pauseBeforeSplit(failure);
-					for (Message message : open) {
-						deliver(List.of(message));
-						this.settlements.done(message);
-					}
+					split(open);
 					return;
 				}
-				case FAIL -> throw fail(failure, open);
+				case FAIL -> {
+					slowDown(failure, open);
+					// Under MANUAL, they would stay until the channel closes
+					if (!open.isEmpty() && this.guard.claims(failure) && this.settlements.requeue(open, this.transacted)
+							&& !this.transacted) {
+						return;
+					}
+					throw failure;
+				}
 			}
+		}
+	}
+
+	private void split(List<Message> messages) throws Throwable {
+		RuntimeException inDoubt = null;
+		for (Message message : messages) {
+			try {
+				deliver(List.of(message));
+				this.settlements.done(message);
+			}
+			catch (RuntimeException ex) {
+				if (isDecided(ex) || !this.guard.claims(ex)) {
+					throw ex;
+				}
+				// The container may give up on the whole batch, so the others run first
+				inDoubt = ex;
+			}
+		}
+		if (inDoubt != null) {
+			throw inDoubt;
 		}
 	}
 
@@ -183,12 +215,11 @@ final class RabbitDelivery {
 	}
 
 	/** The ordinary path may requeue a message for ever, which must not spin. */
-	private Throwable fail(Throwable failure, List<Message> messages) {
+	private void slowDown(Throwable failure, List<Message> messages) {
 		if (this.guard.isFromLock(failure) && !isDecided(failure) && messages.stream()
 			.anyMatch((message) -> Boolean.TRUE.equals(message.getMessageProperties().isRedelivered()))) {
 			this.guard.pause(failure, false);
 		}
-		return failure;
 	}
 
 	/** Return whether the listener or its advice has said what becomes of the message. */
