@@ -412,7 +412,7 @@ abstract class ListenerContract {
 					() -> this.inbox.storeAndThen(id("deposit"), () -> this.inbox.storeWithoutWaiting(held.key()))));
 			await().during(Duration.ofMillis(500)).until(() -> Attempts.of(id("busy")) == 2);
 		}
-		await().until(() -> hasAcknowledgedAll("script"));
+		await().until(() -> Attempts.of("job:" + id("job")) > 1 && hasAcknowledgedAll("script"));
 		assertThat(stored(id("deposit"))).isOne();
 	}
 
