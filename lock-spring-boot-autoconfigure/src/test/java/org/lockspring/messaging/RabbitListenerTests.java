@@ -60,7 +60,9 @@ import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
 
 /**
- * The contract uses quorum queues, which dead-letter a message after three deliveries.
+ * The contract uses quorum queues, which dead-letter a message after four deliveries. A
+ * waiting message can spend one before its headers show the type of its queue, and one at
+ * the stop of each instance.
  */
 @UsesServer({ "rabbitmq", "redis", "postgresql" })
 class RabbitListenerTests extends ListenerContract {
@@ -91,7 +93,7 @@ class RabbitListenerTests extends ListenerContract {
 		Stream.concat(queues().stream(), SCRIPTS.stream())
 			.forEach((queue) -> admin.declareQueue(QueueBuilder.durable(queue)
 				.quorum()
-				.deliveryLimit(2)
+				.deliveryLimit(3)
 				.deadLetterExchange("")
 				.deadLetterRoutingKey("dead")
 				.build()));
