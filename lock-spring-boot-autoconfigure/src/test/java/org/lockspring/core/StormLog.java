@@ -69,7 +69,7 @@ final class StormLog {
 		Holder me = new Holder(ask, lease);
 		Holder other = state.holder.put("holder", me);
 		if (other != null && lease.mode() == LockMode.CORRECTNESS && other.lease.mode() == LockMode.CORRECTNESS
-				&& other.lease.isValid() && other.ask.injected % 2 == 0 && state.injected.get() == other.ask.injected) {
+				&& stillHolds(earlier(me, other), state)) {
 			this.violations
 				.add("Two hold " + ask.key + ": " + other.lease.fencingToken() + ", " + lease.fencingToken());
 		}
@@ -84,6 +84,15 @@ final class StormLog {
 			state.highest.accumulateAndGet(token, Math::max);
 		}
 		return me;
+	}
+
+	/** A thread that stalls after it has acquired the lock enters after its successor. */
+	private static Holder earlier(Holder one, Holder other) {
+		return (one.lease.fencingToken().value() < other.lease.fencingToken().value()) ? one : other;
+	}
+
+	private static boolean stillHolds(Holder holder, Key state) {
+		return holder.lease.isValid() && holder.ask.injected % 2 == 0 && state.injected.get() == holder.ask.injected;
 	}
 
 	/** Called by a holder, last thing. */
