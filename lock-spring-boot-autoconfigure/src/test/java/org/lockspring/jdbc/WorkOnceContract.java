@@ -3,6 +3,7 @@ package org.lockspring.jdbc;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -92,6 +93,9 @@ abstract class WorkOnceContract {
 	/** One instance has another schedule than the others. */
 	private static final String YEARLY = "${schedule.${lock.instance-name}:@yearly}";
 
+	/** Far from today: for an hour, the two schedules are in different years. */
+	private static final int FIRST_MONTH = YearMonth.now(ZoneOffset.UTC).plusMonths(6).getMonthValue();
+
 	private final ExecutorService threads = Executors.newCachedThreadPool();
 
 	private final Map<String, ConfigurableApplicationContext> instances = new HashMap<>();
@@ -139,7 +143,8 @@ abstract class WorkOnceContract {
 			.properties("spring.main.banner-mode=off", "lock.namespace=jobs", "lock.instance-name=" + name,
 					"lock.efficiency.backend=memory", "lock.correctness.backend=memory",
 					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
-					"lock.once.initialize-schema=always", "schedule.second=0 0 1 1 1 *")
+					"lock.once.initialize-schema=always", "schedule.first=0 0 0 1 " + FIRST_MONTH + " *",
+					"schedule.second=0 0 1 1 " + FIRST_MONTH + " *")
 			.properties(properties)
 			.run();
 	}
