@@ -24,15 +24,21 @@ import org.springframework.util.StringUtils;
  * @param compareArguments Whether a small request takes a second lock, on its arguments.
  * It rejects equal arguments in other bytes, and the duplicates of requests to instances
  * of storage format 4.
+ * @param rejectUnknownHolders Whether to reject equal arguments if the 'jdbc' table does
+ * not tell who has sent them, because an instance of release 4 or 5 has written them to
+ * an owner column of 64 characters. Users who share a principal or token can then count
+ * as one.
  */
 @ConfigurationProperties("lock.duplicates")
 record LockDuplicatesProperties(@Nullable String busyMessage, @DefaultValue List<String> ignoredHeaders,
 		@DefaultValue List<String> ignoredCookies, @DefaultValue List<String> ignoredParameters,
-		@DefaultValue("true") boolean compareArguments) implements AopInfrastructureBean {
+		@DefaultValue("true") boolean compareArguments,
+		@DefaultValue("false") boolean rejectUnknownHolders) implements AopInfrastructureBean {
 
 	SubmissionRules rules() {
 		return new SubmissionRules(new IgnoredNames(this.ignoredHeaders, this.ignoredCookies, this.ignoredParameters),
-				this.compareArguments, StringUtils.hasText(this.busyMessage) ? this.busyMessage : null);
+				this.compareArguments, this.rejectUnknownHolders,
+				StringUtils.hasText(this.busyMessage) ? this.busyMessage : null);
 	}
 
 }

@@ -54,7 +54,7 @@ class NarrowOwnerSubmissionTests {
 		this.wide = table(255);
 		this.narrow = table(64);
 		this.onWide = instance(this.wide);
-		this.first = instance(this.narrow);
+		this.first = instance(this.narrow, "lock.duplicates.reject-unknown-holders=true");
 		this.second = instance(this.narrow);
 	}
 
@@ -92,6 +92,14 @@ class NarrowOwnerSubmissionTests {
 		assertDifferent(new Click("/key").json("{\"product\": 1, \"variant\": 2, \"count\": 1}"),
 				new Click("/key").json("{\"product\": 1, \"variant\": 2, \"count\": 2}"));
 		assertDifferent(new Click("/injected").json("1"), new Click("/injected").json("2"));
+	}
+
+	@Test
+	void usersWhoShareAPrincipalRunBesideTheFifthReleaseByDefault() throws Exception {
+		Click one = order().header("Login", "gateway").header("Cookie", "member=1");
+		Click other = order().header("Login", "gateway").header("Cookie", "member=2");
+		sendToRelease(5, one);
+		assertThat(List.of(send(this.second, one), send(this.second, other))).containsExactly(409, 200);
 	}
 
 	@Test
@@ -136,12 +144,13 @@ class NarrowOwnerSubmissionTests {
 		return database;
 	}
 
-	private MockMvc instance(JdbcTemplate database) {
+	private MockMvc instance(JdbcTemplate database, String... properties) {
 		ConfigurableApplicationContext context = new SpringApplicationBuilder(MvcSubmissionTests.Application.class,
 				DuplicatesContract.Locks.class, SubmissionServers.Proxies.class)
 			.initializers((created) -> ((GenericApplicationContext) created).registerBean(JdbcLockBackend.class,
 					() -> new JdbcLockBackend(database.getDataSource(), Duration.ofDays(1), Duration.ofMinutes(1))))
 			.properties("spring.main.banner-mode=off", "server.port=-1", "server.shutdown=immediate")
+			.properties(properties)
 			.run();
 		this.contexts.add(context);
 		return MockMvcBuilders.webAppContextSetup((WebApplicationContext) context)

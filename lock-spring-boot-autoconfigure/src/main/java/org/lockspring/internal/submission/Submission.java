@@ -106,7 +106,8 @@ public final class Submission {
 		}
 		similar.forEach((digest) -> this.method.compare(digest, unknown));
 		String sent = ValueDigest.ofAll(whole, body);
-		boolean ordinary = arguments != null && arguments.covers(unknown, this.request) && (bound || "".equals(body))
+		boolean ordinary = this.method.rules().rejectsUnknownHolders() && arguments != null
+				&& arguments.covers(unknown, this.request) && (bound || "".equals(body))
 				&& (key == null || !key.hasSeveralTexts()) && (user == null || !user.hasSeveralTexts());
 		return new Identity(sent, (arguments != null) ? arguments.digest() : null, bound ? whole : sent, ordinary,
 				() -> similar.forEach(this.method::forget));

@@ -19,6 +19,8 @@ public final class SubmissionRules implements AopInfrastructureBean {
 
 	private final boolean compareArguments;
 
+	private final boolean rejectUnknownHolders;
+
 	private final @Nullable String busyMessage;
 
 	/** Only names, because a handler may be the method of an interface. */
@@ -29,13 +31,15 @@ public final class SubmissionRules implements AopInfrastructureBean {
 
 	/** Create the defaults. */
 	public SubmissionRules() {
-		this(new IgnoredNames(List.of(), List.of(), List.of()), true, null);
+		this(new IgnoredNames(List.of(), List.of(), List.of()), true, false, null);
 	}
 
 	/** Create the rules from the properties {@code lock.duplicates.*}. */
-	public SubmissionRules(IgnoredNames ignored, boolean compareArguments, @Nullable String busyMessage) {
+	public SubmissionRules(IgnoredNames ignored, boolean compareArguments, boolean rejectUnknownHolders,
+			@Nullable String busyMessage) {
 		this.ignored = ignored;
 		this.compareArguments = compareArguments;
+		this.rejectUnknownHolders = rejectUnknownHolders;
 		this.busyMessage = busyMessage;
 	}
 
@@ -50,6 +54,10 @@ public final class SubmissionRules implements AopInfrastructureBean {
 
 	boolean comparesArguments() {
 		return this.compareArguments;
+	}
+
+	boolean rejectsUnknownHolders() {
+		return this.rejectUnknownHolders;
 	}
 
 	void guard(Method method) {
