@@ -88,7 +88,8 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	public void setBeanFactory(BeanFactory beanFactory) {
 		super.setBeanFactory(beanFactory);
 		followProxySettings(beanFactory);
-		this.interceptor = new LockInterceptor((ConfigurableBeanFactory) beanFactory, this.mode);
+		ConfigurableBeanFactory beans = (ConfigurableBeanFactory) beanFactory;
+		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans));
 		if (this.mode == AdviceMode.ASPECTJ) {
 			DistributedLockAspect.connect(this.interceptor);
 			return;

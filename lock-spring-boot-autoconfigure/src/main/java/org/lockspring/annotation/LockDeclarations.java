@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.DeclaresGate;
+
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -59,21 +61,20 @@ final class LockDeclarations {
 	 * Find the annotations.
 	 * @param method the called method, of a class or an interface
 	 * @param targetClass the class that it is called on
-	 * @return the annotations of one place, and those that reject duplicates, which hide
-	 * no other lock; empty if the method is not locked
+	 * @return the annotations of one place, and those of a gate, which hide no other
+	 * lock; empty if the method is not locked
 	 */
 	static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass) {
 		return Stream.concat(find(method, targetClass, false).stream(), find(method, targetClass, true).stream())
 			.toList();
 	}
 
-	static boolean rejectsDuplicates(MergedAnnotation<DistributedLock> declaration) {
+	static boolean isGate(MergedAnnotation<DistributedLock> declaration) {
 		MergedAnnotation<?> source = declaration.getMetaSource();
-		return source != null && source.getType() == RejectDuplicates.class;
+		return source != null && source.getType().isAnnotationPresent(DeclaresGate.class);
 	}
 
-	private static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass,
-			boolean duplicates) {
+	private static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass, boolean gates) {
 		if (method.getDeclaringClass() == Object.class) {
 			return List.of();
 		}
@@ -82,10 +83,10 @@ final class LockDeclarations {
 		// An annotated type covers its public methods
 		boolean covered = Modifier.isPublic(specific.getModifiers()) && !Modifier.isStatic(specific.getModifiers())
 				&& !ReflectionUtils.isObjectMethod(specific);
-		List<MergedAnnotation<DistributedLock>> found = on(specific, SearchStrategy.SUPERCLASS, duplicates);
-		found = (found.isEmpty() && covered) ? on(type, SearchStrategy.SUPERCLASS, duplicates) : found;
-		found = found.isEmpty() ? onInterfaceMethod(specific, type, duplicates) : found;
-		return (found.isEmpty() && covered) ? on(type, SearchStrategy.TYPE_HIERARCHY, duplicates) : found;
+		List<MergedAnnotation<DistributedLock>> found = on(specific, SearchStrategy.SUPERCLASS, gates);
+		found = (found.isEmpty() && covered) ? on(type, SearchStrategy.SUPERCLASS, gates) : found;
+		found = found.isEmpty() ? onInterfaceMethod(specific, type, gates) : found;
+		return (found.isEmpty() && covered) ? on(type, SearchStrategy.TYPE_HIERARCHY, gates) : found;
 	}
 
 	/**
@@ -119,24 +120,24 @@ final class LockDeclarations {
 
 	/** An inherited method may implement an interface that its own class does not. */
 	private static List<MergedAnnotation<DistributedLock>> onInterfaceMethod(Method method, Class<?> type,
-			boolean duplicates) {
+			boolean gates) {
 		return ClassUtils.getAllInterfacesForClassAsSet(type)
 			.stream()
 			.flatMap((candidate) -> Arrays.stream(candidate.getMethods()))
 			.filter((declared) -> isImplementedBy(declared, method, type))
-			.map((declared) -> on(declared, SearchStrategy.TYPE_HIERARCHY, duplicates))
+			.map((declared) -> on(declared, SearchStrategy.TYPE_HIERARCHY, gates))
 			.filter((declarations) -> !declarations.isEmpty())
 			.findFirst()
 			.orElse(List.of());
 	}
 
 	private static List<MergedAnnotation<DistributedLock>> on(AnnotatedElement element, SearchStrategy strategy,
-			boolean duplicates) {
+			boolean gates) {
 		// The compiler copies annotations to bridge methods
 		List<MergedAnnotation<DistributedLock>> all = MergedAnnotations.from(element, strategy)
 			.stream(DistributedLock.class)
 			.filter((annotation) -> !(annotation.getSource() instanceof Method method && method.isBridge()))
-			.filter((annotation) -> rejectsDuplicates(annotation) == duplicates)
+			.filter((annotation) -> isGate(annotation) == gates)
 			.toList();
 		int nearest = all.stream().mapToInt(MergedAnnotation::getAggregateIndex).min().orElse(0);
 		return all.stream().filter((annotation) -> annotation.getAggregateIndex() == nearest).toList();

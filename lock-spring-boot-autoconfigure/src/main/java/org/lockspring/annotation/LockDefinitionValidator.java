@@ -239,7 +239,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 
 	/** Return the methods whose locks can protect data. */
 	private Stream<LockedMethod> protectingMethods() {
-		return methods().filter((method) -> !method.onlyRejectsDuplicates());
+		return methods().filter((method) -> !method.hasOnlyGate());
 	}
 
 	@Override

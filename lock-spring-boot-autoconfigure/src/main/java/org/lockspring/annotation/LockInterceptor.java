@@ -47,8 +47,8 @@ final class LockInterceptor implements MethodInterceptor {
 	private final Supplier<SenderLocks> senders;
 
 	/** Create an interceptor, which obtains its templates at the first call. */
-	LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode) {
-		this.methods = new LockedMethods(beanFactory, mode);
+	LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, Gate.Planner gates) {
+		this.methods = new LockedMethods(beanFactory, mode, gates);
 		this.beans = new LockBeans(beanFactory);
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
 		this.paths = (method) -> CallPath.DIRECT;
@@ -104,9 +104,9 @@ final class LockInterceptor implements MethodInterceptor {
 		if (method.isReactive()) {
 			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, path));
 		}
-		PlannedSubmission submission = method.submission();
-		if (submission != null) {
-			return SubmittedCall.run(submission, this.beans.operations(), method.root(invocation),
+		Gate gate = method.gate();
+		if (gate != null) {
+			return gate.pass(this.beans.operations(), method.root(invocation),
 					method.completion() == LockedMethod.Completion.FUTURE,
 					() -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
 		}

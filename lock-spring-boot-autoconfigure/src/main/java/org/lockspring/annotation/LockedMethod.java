@@ -43,10 +43,10 @@ import org.springframework.util.ClassUtils;
  * @param completion the event that ends the work of a call
  * @param locks the locks that a call acquires
  * @param senderLocks the locks that the sender of the request must hold
- * @param submission {@code null} unless the method rejects duplicates
+ * @param gate {@code null} if every call is let in
  */
 record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completion completion, List<PlannedLock> locks,
-		List<PlannedLock> senderLocks, @Nullable PlannedSubmission submission) {
+		List<PlannedLock> senderLocks, @Nullable Gate gate) {
 
 	/** Spring MVC lets other threads produce the result if it is of a type from here. */
 	private static final Set<String> MVC_ASYNC = Set.of("org.springframework.web.context.request.async",
@@ -63,9 +63,9 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 	 * or if it has no value for a skipped call
 	 */
 	static LockedMethod of(Method method, Class<?> type, List<PlannedLock> locks, List<PlannedLock> senderLocks,
-			@Nullable PlannedSubmission submission) {
-		if (locks.isEmpty() && senderLocks.isEmpty() && submission == null) {
-			return new LockedMethod(method, type, Object.class, Completion.RETURN, locks, senderLocks, submission);
+			@Nullable Gate gate) {
+		if (locks.isEmpty() && senderLocks.isEmpty() && gate == null) {
+			return new LockedMethod(method, type, Object.class, Completion.RETURN, locks, senderLocks, gate);
 		}
 		boolean suspending = KotlinDetector.isSuspendingFunction(method);
 		Class<?> result = suspending ? new MethodParameter(method, -1).getParameterType()
@@ -74,7 +74,7 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(result);
 		Completion completion = suspending ? Completion.COROUTINE
 				: future ? Completion.FUTURE : (adapter != null) ? Completion.SUBSCRIPTION : Completion.RETURN;
-		LockedMethod locked = new LockedMethod(method, type, result, completion, locks, senderLocks, submission);
+		LockedMethod locked = new LockedMethod(method, type, result, completion, locks, senderLocks, gate);
 		boolean skippable = (adapter != null) ? adapter.supportsEmpty() : !result.isPrimitive() || result == void.class;
 		if (suspending) {
 			locked.requireCoroutines("it suspends");
@@ -242,8 +242,8 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 		return locks;
 	}
 
-	/** Return whether the method has no lock but that of {@link RejectDuplicates}. */
-	boolean onlyRejectsDuplicates() {
+	/** Return whether the method has no lock but that of its gate. */
+	boolean hasOnlyGate() {
 		return this.locks.isEmpty() && this.senderLocks.isEmpty();
 	}
 
@@ -255,7 +255,7 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 
 	/** Return whether a call needs a lock, its own or that of its sender. */
 	boolean isLocked() {
-		return !this.locks.isEmpty() || !this.senderLocks.isEmpty() || this.submission != null;
+		return !this.locks.isEmpty() || !this.senderLocks.isEmpty() || this.gate != null;
 	}
 
 	/**
@@ -274,7 +274,7 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 	 * Return whether a caller that holds these locks holds those of another method too.
 	 */
 	boolean covers(LockedMethod other) {
-		return (this.submission != null || other.submission == null) && covers(this.locks, other.locks)
+		return (this.gate != null || other.gate == null) && covers(this.locks, other.locks)
 				&& covers(this.senderLocks, other.senderLocks);
 	}
 
@@ -285,15 +285,14 @@ record LockedMethod(Method method, Class<?> type, Class<?> returnType, Completio
 	/** Return the requests that the method declares. */
 	Stream<LockRequest> requests() {
 		return Stream.concat(this.locks.stream().map(PlannedLock::request),
-				Stream.ofNullable(this.submission).map(PlannedSubmission::request));
+				Stream.ofNullable(this.gate).map(Gate::request));
 	}
 
 	/** Return all key expressions of the method. */
 	Stream<LockKeyExpression> keys() {
 		Stream<LockKeyExpression> own = Stream.concat(this.locks.stream(), this.senderLocks.stream())
 			.map(PlannedLock::key);
-		return (this.submission == null) ? own : Stream.concat(own,
-				Stream.concat(Stream.ofNullable(this.submission.user()), Stream.ofNullable(this.submission.content())));
+		return (this.gate == null) ? own : Stream.concat(own, this.gate.keys());
 	}
 
 	/** Return the types of the parameters, as the class of the bean declares them. */

@@ -3,10 +3,13 @@ package org.lockspring.annotation;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockKeyException;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.LockOperations;
 import org.lockspring.internal.keys.SubmissionLabels;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -29,7 +32,41 @@ import org.springframework.expression.spel.SpelMessage;
  * @param subject the method in reports
  */
 record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, @Nullable LockKeyExpression content,
-		GuardedMethod method, Supplier<List<SubmissionFailurePredicate>> failures, String subject, Reporter reporter) {
+		GuardedMethod method, Supplier<List<SubmissionFailurePredicate>> failures, String subject,
+		Reporter reporter) implements Gate {
+
+	@Override
+	public Stream<LockKeyExpression> keys() {
+		return Stream.concat(Stream.ofNullable(this.user), Stream.ofNullable(this.content));
+	}
+
+	@Override
+	public @Nullable Object pass(LockOperations operations, LockKeyExpression.Root call, boolean future, Rest rest)
+			throws Throwable {
+		Submission submission;
+		try {
+			submission = Submission.current(this.method, call.args());
+		}
+		catch (LockKeyException ex) {
+			throw outsideOfRequest(ex);
+		}
+		SubmissionLocks locks = locks(submission, call, key(call));
+		if (locks == null) {
+			return rest.proceed();
+		}
+		SubmittedCall submitted = new SubmittedCall(operations, locks, future, rest);
+		try {
+			return submitted.hold(locks.sent(), submitted::holdArguments);
+		}
+		catch (LockNotAcquiredException ex) {
+			throw locks.explain(ex);
+		}
+	}
+
+	@Override
+	public ReactiveGate reactive() {
+		return ReactiveSubmittedCall.gate(this);
+	}
 
 	/** Return the value of {@code key}; {@code null} if there is none. */
 	@Nullable Stated key(LockKeyExpression.Root call) {

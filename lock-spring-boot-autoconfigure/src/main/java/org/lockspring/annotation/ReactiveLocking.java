@@ -60,9 +60,9 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 						Runnable check = method.watchToken(CurrentLock.lease());
 						return lock.get().doOnComplete(check);
 					}));
-		PlannedSubmission submission = method.submission();
-		Flux<Object> call = (submission == null) ? locked
-				: ReactiveSubmittedCall.run(submission, this.template, method.root(invocation), locked);
+		Gate gate = method.gate();
+		Flux<Object> call = (gate == null) ? locked
+				: gate.reactive().pass(this.template, method.root(invocation), locked);
 		return adapter.fromPublisher(adapter.isMultiValue() ? call : call.singleOrEmpty());
 	}
 

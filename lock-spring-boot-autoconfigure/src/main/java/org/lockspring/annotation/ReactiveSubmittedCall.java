@@ -52,8 +52,12 @@ final class ReactiveSubmittedCall extends BaseSubscriber<Object> {
 		this.windowEnd = System.nanoTime() + locks.sent().minHold().toNanos();
 	}
 
-	static Flux<Object> run(PlannedSubmission planned, ReactiveLockTemplate template, LockKeyExpression.Root call,
-			Flux<Object> rest) {
+	static ReactiveGate gate(PlannedSubmission planned) {
+		return (template, call, rest) -> run(planned, template, call, rest);
+	}
+
+	private static Flux<Object> run(PlannedSubmission planned, ReactiveLockTemplate template,
+			LockKeyExpression.Root call, Flux<Object> rest) {
 		return Flux.deferContextual((context) -> {
 			RefusalTranslator translator = context.<RefusalTranslator>getOrEmpty(RefusalTranslator.class)
 				.orElse(RefusalTranslator.NONE);

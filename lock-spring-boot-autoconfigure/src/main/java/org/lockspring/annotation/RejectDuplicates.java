@@ -6,6 +6,8 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
+import org.lockspring.internal.DeclaresGate;
+
 import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;
 
@@ -40,6 +42,7 @@ import org.springframework.core.annotation.AliasFor;
 @Reflective(LockedMethodHints.class)
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ ElementType.METHOD, ElementType.ANNOTATION_TYPE })
+@DeclaresGate
 public @interface RejectDuplicates {
 
 	/**
@@ -73,6 +76,6 @@ public @interface RejectDuplicates {
 	 * @return a message code or a text
 	 */
 	@AliasFor(annotation = DistributedLock.class, attribute = "busyMessage")
-	String busyMessage() default SubmissionLocks.MESSAGE;
+	String busyMessage() default "This request has already been submitted.";
 
 }

@@ -13,13 +13,16 @@ import org.lockspring.LockRequest;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.keys.SubmissionLabels;
 
+import org.springframework.core.annotation.AnnotationUtils;
+
 /**
  * The locks of one call with {@link RejectDuplicates}. They are kept for their
  * {@code minHold} only after a success.
  */
 final class SubmissionLocks {
 
-	static final String MESSAGE = "This request has already been submitted.";
+	static final String MESSAGE = String
+		.valueOf(AnnotationUtils.getDefaultValue(RejectDuplicates.class, "busyMessage"));
 
 	private final LockRequest sent;
 

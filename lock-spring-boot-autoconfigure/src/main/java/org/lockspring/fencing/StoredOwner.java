@@ -17,7 +17,7 @@ public final class StoredOwner {
 
 	private static final int MAX_LENGTH = 255;
 
-	/** How much of a digest the label of a submission replaces. 100 bits remain. */
+	/** How much of a digest the label of an owner replaces. 100 bits remain. */
 	private static final int LABEL_LENGTH = 39;
 
 	private StoredOwner() {

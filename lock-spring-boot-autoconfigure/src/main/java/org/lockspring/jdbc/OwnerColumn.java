@@ -37,8 +37,8 @@ final class OwnerColumn {
 	}
 
 	/**
-	 * Other instances read a submission's label, if a time follows it. Both replace the
-	 * start of the digest, whose rest {@link StoredOwner#matches} recognizes.
+	 * Other instances read an owner's label, if a time follows it. Both replace the start
+	 * of the digest, whose rest {@link StoredOwner#matches} recognizes.
 	 */
 	private static String keepLabel(String owner, String digest) {
 		Matcher labeled = LABELED.matcher(owner);

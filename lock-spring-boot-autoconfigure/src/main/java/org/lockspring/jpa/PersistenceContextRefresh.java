@@ -25,8 +25,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.GateRequests;
 import org.lockspring.internal.PendingAdvice;
-import org.lockspring.internal.Submissions;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -65,6 +65,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class PersistenceContextRefresh implements LeaseParticipant, TransactionExecutionListener,
 		EarlyRefresh.Participant, Ordered, BeanFactoryAware, AopInfrastructureBean {
+
+	private static final List<GateRequests> GATES = GateRequests.load();
 
 	private static final Log logger = LogFactory.getLog(PersistenceContextRefresh.class);
 
@@ -260,12 +262,10 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	}
 
 	private ManagedEntities entities(EventSource session, LockLease lease) {
-		// A method that only rejects duplicates does not expect its entities to be
-		// protected
-		boolean submission = lease instanceof ManagedLease managed
-				&& Submissions.isSubmission(managed.request().name(), managed.request().caller());
-		return new ManagedEntities(session,
-				new EntityReports(lease.key(), lease.mode(), submission ? null : this.reporter));
+		// A method behind a gate does not expect its entities to be protected
+		boolean gate = lease instanceof ManagedLease managed
+				&& GATES.stream().anyMatch((requests) -> requests.contains(managed.request()));
+		return new ManagedEntities(session, new EntityReports(lease.key(), lease.mode(), gate ? null : this.reporter));
 	}
 
 	private UnverifiedEntities watch(EventSource session) {

@@ -172,7 +172,7 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		return (claims != null) ? claims.releaseSavepoint(cleanup) : cleanup;
 	}
 
-	/** Tell a call with {@code @RejectDuplicates} about a transaction that writes. */
+	/** Tell a call that watches its commits about a transaction that writes. */
 	private static Mono<Void> watch(boolean readOnly, Consumer<WatchedCommits> event) {
 		return readOnly ? Mono.empty() : Mono.deferContextual((context) -> {
 			context.<WatchedCommits>getOrEmpty(WatchedCommits.class).ifPresent(event);

@@ -227,7 +227,7 @@ class AnnotationMistakeTests {
 		beanFactory.addEmbeddedValueResolver(environment::resolveRequiredPlaceholders);
 		beanFactory.registerSingleton("settings", new LockSettings("test", Duration.ofMinutes(5), Duration.ZERO));
 		beanFactory.registerSingleton("mistakes", this.mistakes);
-		return new LockedMethods(beanFactory);
+		return Locks.methods(beanFactory);
 	}
 
 	public record User(long id, String name) {

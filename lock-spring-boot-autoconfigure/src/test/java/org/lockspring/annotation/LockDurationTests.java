@@ -107,7 +107,7 @@ class LockDurationTests {
 
 	@Test
 	void everyAttributeIsRead() throws Exception {
-		LockRequest request = new LockedMethods(new DefaultListableBeanFactory())
+		LockRequest request = Locks.methods(new DefaultListableBeanFactory())
 			.get(Job.class.getMethod("all"), Job.class)
 			.locks()
 			.get(0)
@@ -143,8 +143,9 @@ class LockDurationTests {
 		DefaultListableBeanFactory beanFactory = new DefaultListableBeanFactory();
 		beanFactory.addEmbeddedValueResolver(environment::resolveRequiredPlaceholders);
 		beanFactory.registerSingleton("settings", this.settings);
-		return new LockedMethods(beanFactory).prepare(annotation(ttl, waitTime, minHold),
-				ReflectionUtils.findMethod(Job.class, "run", String.class), Job.class);
+		return Locks.methods(beanFactory)
+			.prepare(annotation(ttl, waitTime, minHold), ReflectionUtils.findMethod(Job.class, "run", String.class),
+					Job.class);
 	}
 
 	private static MergedAnnotation<DistributedLock> annotation(String ttl, String waitTime, String minHold) {

@@ -3,15 +3,19 @@ package org.lockspring.annotation;
 import java.util.List;
 
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.annotation.LockedMethods;
+import org.lockspring.annotation.SubmissionPlanner;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
 import org.springframework.boot.test.context.assertj.ApplicationContextAssertProvider;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.NestedExceptionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,6 +56,10 @@ final class Locks {
 		assertThat(failure).as("%s", NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure()))
 			.isNotNull();
 		return (InvalidLockDefinitionException) failure;
+	}
+
+	static LockedMethods methods(ConfigurableBeanFactory beanFactory) {
+		return new LockedMethods(beanFactory, AdviceMode.PROXY, new SubmissionPlanner(beanFactory));
 	}
 
 }

@@ -28,7 +28,6 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.Submissions;
 import org.lockspring.internal.keys.SubmissionLabels;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
@@ -158,7 +157,7 @@ abstract class NarrowOwnerContract {
 	@Tag("extended")
 	void submissionKeepsItsLabelAndCanBeRevoked() {
 		LockTemplate template = template();
-		LockRequest submission = LockRequest.of("k").withName(Submissions.name("Shop#buy")).withCaller("Shop#buy");
+		LockRequest submission = LockRequest.of("k").withName(SubmissionLabels.name("Shop#buy")).withCaller("Shop#buy");
 		try (LockLease lease = template.acquireDetached(SubmissionLabels.labeled(submission, "1a2b3c4d"))) {
 			String owner = heldLocks().find("k").orElseThrow().owner();
 			assertThat(owner).startsWith("#1a2b3c4d ? since ").hasSize(64);

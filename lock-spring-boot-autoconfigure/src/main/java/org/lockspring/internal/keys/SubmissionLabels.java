@@ -6,14 +6,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.Submissions;
+import org.lockspring.internal.GateRequests;
 
 /**
  * A request with {@code @RejectDuplicates} takes a lock on what was sent, and a second on
  * its arguments. Different senders can share the second key, so the owner of that entry
  * starts with a label: {@code #1a2b3c4d orders@host}.
  */
-public final class SubmissionLabels {
+public final class SubmissionLabels implements GateRequests {
 
 	private static final String ARGUMENTS = ":arguments";
 
@@ -22,7 +22,14 @@ public final class SubmissionLabels {
 
 	private static final Pattern LABELED = Pattern.compile("#([0-9a-f]{" + LABEL_LENGTH + "}) .*");
 
-	private SubmissionLabels() {
+	/** Return the name of the lock requests of a method. */
+	public static String name(String caller) {
+		return "submission:" + caller;
+	}
+
+	@Override
+	public boolean contains(LockRequest request) {
+		return request.name().startsWith(name(request.caller()));
 	}
 
 	/**
@@ -33,10 +40,10 @@ public final class SubmissionLabels {
 		return request.withName(request.name() + ARGUMENTS).withBusyMessage(digest.substring(0, LABEL_LENGTH));
 	}
 
-	/** Return the owner of a request's entry, with its label if it has one. */
-	public static String owner(LockRequest request, String owner) {
-		return (request.name().endsWith(ARGUMENTS) && Submissions.isSubmission(request.name(), request.caller()))
-				? "#" + request.busyMessage() + " " + owner : owner;
+	@Override
+	public String owner(LockRequest request, String owner) {
+		return (request.name().endsWith(ARGUMENTS) && contains(request)) ? "#" + request.busyMessage() + " " + owner
+				: owner;
 	}
 
 	/**
