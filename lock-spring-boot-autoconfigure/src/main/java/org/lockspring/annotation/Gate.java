@@ -28,6 +28,9 @@ interface Gate {
 	 */
 	@Nullable Object pass(LockOperations operations, LockKeyExpression.Root call, boolean future, Rest rest) throws Throwable;
 
+	/** Obtain its beans now, so that no call has to create them. */
+	void obtainBeans();
+
 	/** Return this gate for a reactive method. */
 	ReactiveGate reactive();
 

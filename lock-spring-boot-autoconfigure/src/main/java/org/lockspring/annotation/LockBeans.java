@@ -10,11 +10,11 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockOperations;
 import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.cache.interceptor.CacheInterceptor;
-import org.springframework.util.function.SingletonSupplier;
 
 /** The beans that locked calls use. Each is obtained at the first call that needs it. */
 final class LockBeans {
@@ -35,12 +35,12 @@ final class LockBeans {
 
 	LockBeans(BeanFactory beanFactory) {
 		this.beanFactory = beanFactory;
-		this.operations = SingletonSupplier.of(() -> beanFactory.getBean(LockOperations.class));
-		this.inTransactions = SingletonSupplier.of(() -> beanFactory.getBeanProvider(LockBackends.class)
+		this.operations = Memo.of(() -> beanFactory.getBean(LockOperations.class));
+		this.inTransactions = Memo.of(() -> beanFactory.getBeanProvider(LockBackends.class)
 			.stream()
 			.anyMatch((backends) -> backends.transactions() != null)
 				|| beanFactory.getBeanProvider(LocalTransactions.class).getIfAvailable() != null);
-		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
+		this.contexts = Memo.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.once = new OnceCalls(beanFactory);
 		this.reporter = Reporter.of(beanFactory);
 	}
@@ -58,7 +58,7 @@ final class LockBeans {
 	}
 
 	CacheRepair repair(CacheInterceptor advice) {
-		return this.repairs.computeIfAbsent(advice, (absent) -> new CacheRepair(advice, this.beanFactory));
+		return Memo.in(this.repairs, advice, (absent) -> new CacheRepair(advice, this.beanFactory));
 	}
 
 	/** Return whether a lock belongs to a transaction, and is no lease. */

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
-import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 import org.springframework.aop.Advisor;
@@ -263,9 +262,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		if (!this.beans.get().isEmpty()) {
 			this.beanFactory.getBean(LockOperations.class);
 		}
-		if (methods().anyMatch(LockedMethod::isReactive)) {
-			this.beanFactory.getBean(ReactiveLockTemplate.class);
-		}
+		methods().filter(LockedMethod::isReactive).forEach(this.postProcessor.interceptor()::obtainBeans);
 	}
 
 	/** Methods with different numbers of permits would not exclude each other. */

@@ -14,13 +14,13 @@ import org.lockspring.core.LockCallback;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
+import org.lockspring.internal.Memo;
 import org.lockspring.leader.LeaderElection;
 
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.context.annotation.AdviceMode;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Runs a method while its locks are held, for proxies and for AspectJ.
@@ -53,11 +53,11 @@ final class LockInterceptor implements MethodInterceptor {
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
 		this.paths = (method) -> CallPath.DIRECT;
 		this.position = null;
-		this.reactive = SingletonSupplier.of(() -> new ReactiveLocking(beanFactory.getBean(ReactiveLockTemplate.class),
-				beanFactory.getBeanProvider(ReactiveSenderLocks.class)));
+		this.reactive = Memo.of(() -> new ReactiveLocking(beanFactory.getBean(ReactiveLockTemplate.class),
+				Memo.of(() -> beanFactory.getBean(ReactiveSenderLocks.class))));
 		this.candidates = beanFactory.getBeanProvider(LeaderElection.class);
 		this.elections = new ConcurrentHashMap<>();
-		this.senders = SingletonSupplier.of(() -> beanFactory.getBean(SenderLocks.class));
+		this.senders = Memo.of(() -> beanFactory.getBean(SenderLocks.class));
 	}
 
 	private LockInterceptor(LockInterceptor shared, Position position, Function<LockedMethod, CallPath> paths) {
@@ -87,6 +87,21 @@ final class LockInterceptor implements MethodInterceptor {
 
 	InnerAdviceCheck innerAdvice() {
 		return this.innerAdvice;
+	}
+
+	/**
+	 * Obtain the beans of a reactive method before its first call. Spring creates a lazy
+	 * bean under a lock, for which an event loop must not wait.
+	 */
+	void obtainBeans(LockedMethod method) {
+		ReactiveLocking locking = this.reactive.get();
+		this.beans.beginsTransaction(method);
+		if (!method.senderLocks().isEmpty()) {
+			var unused = locking.senders().get();
+		}
+		if (method.gate() != null) {
+			method.gate().obtainBeans();
+		}
 	}
 
 	@Override
@@ -155,7 +170,7 @@ final class LockInterceptor implements MethodInterceptor {
 	}
 
 	private LeaderElection election(String name) {
-		return this.elections.computeIfAbsent(name, (absent) -> this.candidates.stream()
+		return Memo.in(this.elections, name, (absent) -> this.candidates.stream()
 			.filter((candidate) -> candidate.getName().equals(name))
 			.findFirst()
 			.orElseThrow(() -> new IllegalStateException(("There is no leader election '%s': the application has not "

@@ -10,6 +10,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.SoleTransaction;
 import org.lockspring.internal.report.Reporter;
 
@@ -54,8 +55,8 @@ final class LockedMethods {
 	 */
 	LockedMethod get(Method method, Class<?> targetClass) {
 		MethodClassKey key = new MethodClassKey(method, targetClass);
-		LockedMethod known = this.cache.get(key); // never blocks, unlike computeIfAbsent
-		return (known != null) ? known : this.cache.computeIfAbsent(key, (absent) -> prepare(method, targetClass));
+		LockedMethod known = this.cache.get(key);
+		return (known != null) ? known : Memo.in(this.cache, key, (absent) -> find(method, targetClass));
 	}
 
 	/** Return the method of a call, as {@link #get} does. */
@@ -65,9 +66,14 @@ final class LockedMethods {
 				(target != null) ? target.getClass() : invocation.getMethod().getDeclaringClass());
 	}
 
-	private LockedMethod prepare(Method method, Class<?> targetClass) {
+	/** A call through an interface shares what startup has prepared for the class. */
+	private LockedMethod find(Method method, Class<?> targetClass) {
 		Class<?> type = ClassUtils.getUserClass(targetClass);
 		Method specific = LockDeclarations.specific(method, type);
+		return Memo.in(this.cache, new MethodClassKey(specific, type), (absent) -> prepare(specific, type));
+	}
+
+	private LockedMethod prepare(Method specific, Class<?> type) {
 		List<MergedAnnotation<DistributedLock>> declarations = LockDeclarations.find(specific, type);
 		Gate gate = declarations.stream()
 			.filter(LockDeclarations::isGate)

@@ -18,6 +18,7 @@ import org.lockspring.internal.submission.Identity;
 import org.lockspring.internal.submission.Stated;
 import org.lockspring.internal.submission.Submission;
 
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.expression.spel.SpelEvaluationException;
 import org.springframework.expression.spel.SpelMessage;
 
@@ -60,6 +61,16 @@ record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, 
 		}
 		catch (LockNotAcquiredException ex) {
 			throw locks.explain(ex);
+		}
+	}
+
+	@Override
+	public void obtainBeans() {
+		try {
+			var unused = this.failures.get();
+		}
+		catch (BeanCreationException ex) {
+			// It may need a request. If it fails there too, that call reports it
 		}
 	}
 

@@ -18,7 +18,6 @@ import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.util.Assert;
@@ -32,7 +31,7 @@ import reactor.core.publisher.Mono;
  * @param template acquires the locks
  * @param senders checks the locks of clients
  */
-record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSenderLocks> senders) {
+record ReactiveLocking(ReactiveLockTemplate template, Supplier<ReactiveSenderLocks> senders) {
 
 	/** Return whether the application finds the fencing tokens of a reactive request. */
 	static boolean findsHeaders(BeanFactory beanFactory) {
@@ -54,12 +53,11 @@ record ReactiveLocking(ReactiveLockTemplate template, ObjectProvider<ReactiveSen
 				return start.hasStarted() ? work : Flux.from(work).doOnTerminate(end);
 			});
 		};
-		Flux<Object> locked = method.senderLocks().isEmpty() ? Flux.defer(lock)
-				: Flux.defer(() -> this.senders.getObject()
-					.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()), () -> {
-						Runnable check = method.watchToken(CurrentLock.lease());
-						return lock.get().doOnComplete(check);
-					}));
+		Flux<Object> locked = method.senderLocks().isEmpty() ? Flux.defer(lock) : Flux.defer(() -> this.senders.get()
+			.executeAll(method.senderKeys(invocation.getThis(), invocation.getArguments()), () -> {
+				Runnable check = method.watchToken(CurrentLock.lease());
+				return lock.get().doOnComplete(check);
+			}));
 		Gate gate = method.gate();
 		Flux<Object> call = (gate == null) ? locked
 				: gate.reactive().pass(this.template, method.root(invocation), locked);

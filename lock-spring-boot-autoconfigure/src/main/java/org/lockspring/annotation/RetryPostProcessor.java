@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.Memo;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -12,10 +13,11 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.Role;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Puts a {@link RetryInterceptor} directly outside of {@code @Retryable}, for methods
@@ -23,14 +25,26 @@ import org.springframework.util.function.SingletonSupplier;
  * runs after the post-processors that add the other advice.
  */
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-final class RetryPostProcessor implements BeanPostProcessor, AopInfrastructureBean {
+final class RetryPostProcessor implements BeanPostProcessor, SmartInitializingSingleton, AopInfrastructureBean {
+
+	private final ObjectProvider<LockDefinitionValidator> definitions;
+
+	private final Supplier<LockedMethods> methods;
 
 	private final RetryInterceptor interceptor;
 
 	RetryPostProcessor(BeanFactory beanFactory) {
-		Supplier<LockedMethods> methods = SingletonSupplier
-			.of(() -> beanFactory.getBean(LockDefinitionValidator.class).lockedMethods());
-		this.interceptor = new RetryInterceptor(methods);
+		this.definitions = beanFactory.getBeanProvider(LockDefinitionValidator.class);
+		this.methods = Memo.of(() -> beanFactory.getBean(LockDefinitionValidator.class).lockedMethods());
+		this.interceptor = new RetryInterceptor(this.methods);
+	}
+
+	/** The first call may be on an event loop, which must not search for a bean. */
+	@Override
+	public void afterSingletonsInstantiated() {
+		if (this.definitions.getIfUnique() != null) {
+			var unused = this.methods.get();
+		}
 	}
 
 	@Override

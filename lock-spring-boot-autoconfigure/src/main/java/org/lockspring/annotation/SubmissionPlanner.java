@@ -7,6 +7,7 @@ import java.util.Objects;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.keys.SubmissionLabels;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -16,7 +17,6 @@ import org.lockspring.internal.submission.SubmissionRules;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Prepares the gate of a method with {@link RejectDuplicates}. */
 final class SubmissionPlanner implements Gate.Planner {
@@ -82,8 +82,7 @@ final class SubmissionPlanner implements Gate.Planner {
 				annotation.key().isEmpty() ? null
 						: this.attributes.key(annotation.key(), declaration, declaring, subject),
 				guarded,
-				SingletonSupplier
-					.of(() -> this.beanFactory.getBeanProvider(SubmissionFailurePredicate.class).stream().toList()),
+				Memo.of(() -> this.beanFactory.getBeanProvider(SubmissionFailurePredicate.class).stream().toList()),
 				subject, this.reporter);
 	}
 

@@ -3,6 +3,7 @@ package org.lockspring.autoconfigure;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 import jakarta.persistence.EntityManagerFactory;
 import org.apache.commons.logging.LogFactory;
@@ -16,6 +17,7 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.check.JpaProviderCheck;
 import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
@@ -68,7 +70,6 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -99,10 +100,10 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 			ObjectProvider<LeaseParticipant> participants, LockProperties properties) {
 		// Looked up late: a participant may need a transaction manager, which needs the
 		// fence
-		SingletonSupplier<List<LeaseParticipant>> all = SingletonSupplier.of(() -> participants.stream().toList());
+		Supplier<List<LeaseParticipant>> all = Memo.of(() -> participants.stream().toList());
 		return new TransactionFence(guards::current, properties.fencing().claimOnAcquire(),
 				// A lost counter can only be repaired before the method runs
-				() -> properties.fencing().heal() || all.obtain().stream().anyMatch(LeaseParticipant::keepsData));
+				() -> properties.fencing().heal() || all.get().stream().anyMatch(LeaseParticipant::keepsData));
 	}
 
 	@Bean

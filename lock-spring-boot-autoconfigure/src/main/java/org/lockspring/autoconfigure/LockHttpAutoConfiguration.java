@@ -15,6 +15,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.runtime.SenderOnlyGuard;
 import org.lockspring.internal.submission.ReactiveSubmissions;
 import org.lockspring.jdbc.JdbcFencingGuard;
@@ -34,7 +35,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
@@ -64,8 +64,7 @@ public final class LockHttpAutoConfiguration implements AopInfrastructureBean {
 
 	private static SenderLocks senderLocks(LockSettings settings, ObjectProvider<LeaseParticipant> participants,
 			@Nullable Supplier<@Nullable String> currentHeader) {
-		return new SenderLocks(settings, SingletonSupplier.of(() -> participants.orderedStream().toList()),
-				currentHeader);
+		return new SenderLocks(settings, Memo.of(() -> participants.orderedStream().toList()), currentHeader);
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -2,20 +2,19 @@ package org.lockspring.internal;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-
-import org.springframework.util.function.SingletonSupplier;
+import java.util.function.Supplier;
 
 /** The name of this machine. */
 public final class HostName {
 
-	private static final SingletonSupplier<String> known = SingletonSupplier.of(HostName::find);
+	private static final Supplier<String> known = Memo.of(HostName::find);
 
 	private HostName() {
 	}
 
 	/** Return the name. The first call can take seconds. */
 	public static String get() {
-		return known.obtain();
+		return known.get();
 	}
 
 	private static String find() {

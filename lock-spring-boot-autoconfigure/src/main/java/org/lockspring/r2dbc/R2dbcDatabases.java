@@ -10,6 +10,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.internal.Memo;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlText;
@@ -62,7 +63,7 @@ final class R2dbcDatabases {
 		String product = String.valueOf(metadata.getDatabaseProductName());
 		String version = String.valueOf(metadata.getDatabaseVersion());
 		// One driver reports the distribution of the server as its product
-		return this.known.computeIfAbsent(List.of(product, version),
+		return Memo.in(this.known, List.of(product, version),
 				(key) -> find(new Product(product), version).or(() -> find(this.connectionFactory, version)));
 	}
 

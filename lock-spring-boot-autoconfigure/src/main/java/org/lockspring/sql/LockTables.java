@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -128,7 +129,7 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 	 * @throws InvalidLockDefinitionException if no dialect supports it
 	 */
 	public SqlDatabase in(String product, String version) {
-		return this.databases.computeIfAbsent(List.of(product, version),
+		return Memo.in(this.databases, List.of(product, version),
 				(key) -> new SqlDatabase(dialect(product, version), version, this));
 	}
 

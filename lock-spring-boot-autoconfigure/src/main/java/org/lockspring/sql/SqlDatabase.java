@@ -11,6 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.Memo;
 
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.core.io.Resource;
@@ -121,7 +122,7 @@ public final class SqlDatabase {
 	 * @return the statement with a question mark for each value
 	 */
 	public Bound bind(String sql, Map<String, ?> parameters) {
-		Prepared statement = this.prepared.computeIfAbsent(sql, this::prepare);
+		Prepared statement = Memo.in(this.prepared, sql, this::prepare);
 		String text = statement.text();
 		for (String number : statement.numbers()) {
 			text = text.replace("{" + number + "}",

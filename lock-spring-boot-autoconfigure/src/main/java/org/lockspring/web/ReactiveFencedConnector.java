@@ -15,7 +15,6 @@ import org.springframework.http.HttpMethod;
 import org.springframework.http.client.reactive.ClientHttpConnector;
 import org.springframework.http.client.reactive.ClientHttpRequest;
 import org.springframework.http.client.reactive.ClientHttpResponse;
-import org.springframework.util.function.SingletonSupplier;
 import reactor.core.publisher.Mono;
 
 /**
@@ -29,7 +28,7 @@ public final class ReactiveFencedConnector implements ClientHttpConnector {
 
 	private final ClientHttpConnector others;
 
-	private final Supplier<ClientHttpConnector> fenced;
+	private final Mono<ClientHttpConnector> fenced;
 
 	private final FencedHosts hosts;
 
@@ -43,7 +42,8 @@ public final class ReactiveFencedConnector implements ClientHttpConnector {
 	public ReactiveFencedConnector(ClientHttpConnector others, Supplier<? extends ClientHttpConnector> fenced,
 			Collection<String> hosts) {
 		this.others = others;
-		this.fenced = SingletonSupplier.of(fenced::get);
+		// Keeps no failure, and concurrent first requests wait without their threads
+		this.fenced = Mono.<ClientHttpConnector>fromSupplier(fenced).cacheInvalidateIf((connector) -> false);
 		this.hosts = FencedHosts.of(hosts);
 	}
 
@@ -59,12 +59,12 @@ public final class ReactiveFencedConnector implements ClientHttpConnector {
 				return this.others.connect(method, uri, requestCallback);
 			}
 			AtomicReference<HttpHeaders> sent = new AtomicReference<>(HttpHeaders.EMPTY);
-			return this.fenced.get().connect(method, uri, (request) -> {
+			return this.fenced.flatMap((connector) -> connector.connect(method, uri, (request) -> {
 				request.getHeaders().set(FencingTokenHeader.NAME, tokens);
 				FencedHosts.sending(method, leases);
 				sent.set(request.getHeaders());
 				return requestCallback.apply(request);
-			})
+			}))
 				.doOnNext((response) -> new OversizedHeader(uri, Objects.requireNonNull(sent.get()), tokens)
 					.report(response.getStatusCode(), response.getHeaders()))
 				.flatMap((response) -> refuseRedirect(uri, response));

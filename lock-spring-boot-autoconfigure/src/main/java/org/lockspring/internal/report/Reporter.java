@@ -9,10 +9,10 @@ import java.util.function.Supplier;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.lockspring.internal.Memo;
 
 import org.springframework.beans.factory.BeanCreationNotAllowedException;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Decides what becomes of a {@link Report}: nothing if it is intended, and otherwise one
@@ -63,7 +63,7 @@ public final class Reporter {
 	/** Return the reporter among the participants of a template, or a new one. */
 	public static Reporter among(Supplier<? extends List<?>> participants) {
 		Reporter reporter = new Reporter();
-		reporter.target = SingletonSupplier.of(() -> participants.get()
+		reporter.target = Memo.of(() -> participants.get()
 			.stream()
 			.filter(ReporterView.class::isInstance)
 			.map((view) -> of((ReporterView) view))
@@ -74,7 +74,7 @@ public final class Reporter {
 
 	/** Pass all reports to an application, whose bean is created at the first one. */
 	public void join(BeanFactory beanFactory) {
-		this.target = SingletonSupplier.of(() -> {
+		this.target = Memo.of(() -> {
 			try {
 				// A search by type can create beans, for which a client's event loop must
 				// not wait
