@@ -9,6 +9,7 @@ import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
+import org.lockspring.internal.transaction.TransactionWatcher;
 
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -18,12 +19,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * What one call of a listener has done so far. It belongs to the container's thread, on
  * which transactions and {@code once} methods report to it.
  */
-public final class Delivery {
+public final class Delivery extends TransactionWatcher {
 
 	/** Well below the five minutes after which Kafka gives up on a consumer. */
 	public static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
-
-	private static final ThreadLocal<Delivery> current = new ThreadLocal<>();
 
 	private final UnfinishedRuns unfinished;
 
@@ -56,36 +55,26 @@ public final class Delivery {
 
 	/** Return the delivery of this thread; {@code null} outside a guarded listener. */
 	public static @Nullable Delivery current() {
-		return current.get();
+		return (ofThread() instanceof Delivery delivery) ? delivery : null;
 	}
 
-	/** Note that this thread has begun a transaction. */
-	public static void begun(TransactionStatus status) {
-		Delivery delivery = current.get();
-		if (delivery != null) {
-			delivery.transactions.add(status);
-		}
+	@Override
+	protected void begun(TransactionStatus status) {
+		this.transactions.add(status);
 	}
 
-	/** Note that this thread has committed a transaction that can write. */
-	public static void committed() {
-		Delivery delivery = current.get();
-		if (delivery != null) {
-			delivery.commits++;
-		}
+	@Override
+	protected void committed() {
+		this.commits++;
+	}
+
+	@Override
+	public Duration waitAfterCommit() {
+		return LONGEST_WAIT;
 	}
 
 	public ManualSettlements settlements() {
 		return this.settlements;
-	}
-
-	void bind() {
-		current.set(this);
-	}
-
-	/** Detach the delivery of this thread, if it has one. */
-	public static void unbind() {
-		current.remove();
 	}
 
 	/**

@@ -5,20 +5,21 @@ import java.time.Duration;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.internal.DefaultWait;
 import org.lockspring.internal.FailureListener;
-import org.lockspring.internal.delivery.Delivery;
 import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.transaction.TransactionWatcher;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
  * Tells a committed transaction about the locks that fail in its callbacks, and lets them
- * wait in a listener, whose next delivery would repeat the commit.
+ * wait for a caller whose next attempt would repeat the commit.
  */
 public record CallbackFailures() implements LeaseParticipant, FailureListener, DefaultWait, AopInfrastructureBean {
 
 	@Override
 	public Duration leastWaitTime() {
-		return (Delivery.current() != null && TransactionState.isAfterCommit()) ? Delivery.LONGEST_WAIT : Duration.ZERO;
+		TransactionWatcher watcher = TransactionWatcher.ofThread();
+		return (watcher != null && TransactionState.isAfterCommit()) ? watcher.waitAfterCommit() : Duration.ZERO;
 	}
 
 	@Override

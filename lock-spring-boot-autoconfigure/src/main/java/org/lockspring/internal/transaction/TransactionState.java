@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.TrackedLease;
-import org.lockspring.internal.delivery.Delivery;
 
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
@@ -76,7 +75,10 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/** Note a new transaction, which is no savepoint. */
 	public static void begun(TransactionStatus status) {
 		innermost.set(new TransactionState(status));
-		Delivery.begun(status);
+		TransactionWatcher watcher = TransactionWatcher.ofThread();
+		if (watcher != null) {
+			watcher.begun(status);
+		}
 	}
 
 	/** Run the last checks of a transaction, and note that it has passed them. */
@@ -303,7 +305,10 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		this.committed = this.status != null && !this.status.isReadOnly();
 		if (this.committed) {
 			this.succeeded = true;
-			Delivery.committed();
+			TransactionWatcher watcher = TransactionWatcher.ofThread();
+			if (watcher != null) {
+				watcher.committed();
+			}
 		}
 		if (this.terminable != null) {
 			this.terminable.committed();
