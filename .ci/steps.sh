@@ -49,10 +49,26 @@ show_failed_tests() {
 	done
 }
 
-# Runs one step at a time, since a lock's holder that gets no processor loses the lock. A failed step does not hide
-# the later ones. The result comes last, because readers may only get the end of the output.
+run_step() {
+	local from=$SECONDS
+	printf '\n==== %s\n' "$1"
+	# A pipeline would also wait for a server that a failed test has left behind
+	(set -e; "step_$1") </dev/null > >(tee "$work/$1.log") 2>&1
+	echo "$? $((SECONDS - from))" >"$work/$1.result"
+}
+
+wait_for_linter() {
+	[[ -n $linter ]] || return 0
+	wait "$linter"
+	linter=""
+	cat "$work/linter.out"
+}
+
+# A step with tests runs alone, since a lock's holder that gets no processor loses the lock. The linter uses only one,
+# so it runs beside the steps without tests. A failed step does not hide the later ones. The result comes last, because
+# readers may only get the end of the output.
 run_steps() {
-	local step from status times="" failed=()
+	local step status seconds=0 linter="" times="" failed=()
 	for step; do
 		declare -F "step_$step" >/dev/null ||
 			fail "there is no step '$step'. The steps are: ${EVERY_COMMIT[*]} ${NIGHTLY[*]}"
@@ -64,13 +80,19 @@ run_steps() {
 	touch "$work/started"
 	set +e
 	for step; do
-		printf '\n==== %s\n' "$step"
-		from=$SECONDS
-		# A pipeline would also wait for a server that a failed test has left behind
-		(set -e; "step_$step") </dev/null > >(tee "$work/$step.log") 2>&1
-		status=$?
+		[[ $step == servers || $step == api ]] || wait_for_linter
+		if [[ $step == lint ]]; then
+			run_step lint >"$work/linter.out" &
+			linter=$!
+		else
+			run_step "$step"
+		fi
+	done
+	wait_for_linter
+	for step; do
+		read -r status seconds <"$work/$step.result" || status=1
 		((status == 0)) || failed+=("$step")
-		printf -v times '%s%-16s %5d s  %s\n' "$times" "$step" $((SECONDS - from)) "$( ((status == 0)) && echo passed || echo FAILED)"
+		printf -v times '%s%-16s %5d s  %s\n' "$times" "$step" "$seconds" "$( ((status == 0)) && echo passed || echo FAILED)"
 	done
 	show_failed_tests
 	for step in "${failed[@]}"; do

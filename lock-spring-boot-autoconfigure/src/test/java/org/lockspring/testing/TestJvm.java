@@ -20,7 +20,7 @@ public final class TestJvm implements AutoCloseable {
 
 	private static final String CLASS_PATH = System.getProperty("java.class.path");
 
-	private static final List<String> SERIAL_GC = List.of("-XX:+UseSerialGC");
+	private static final List<String> SERIAL_GC = List.of("-XX:+UseSerialGC", "-XX:MetaspaceSize=512m");
 
 	private final Path directory = ServerProcess.newDirectory("jvm");
 
