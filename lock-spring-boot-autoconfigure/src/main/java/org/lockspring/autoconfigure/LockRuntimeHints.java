@@ -1,7 +1,6 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
-import java.util.Map;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
@@ -46,15 +45,6 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 			}
 		}
 		PrivateMember.registerHints(reflection, classLoader);
-		Map.of("DefaultAfterRollbackProcessor", "backOff", "FailedRecordProcessor", "failureTracker",
-				"FailedRecordTracker", "recoverer")
-			.forEach((name, field) -> reflection.registerTypeIfPresent(classLoader,
-					"org.springframework.kafka.listener." + name, (type) -> type.withField(field)));
-		for (String handler : List.of("amqp", "amqp.rabbit")) {
-			reflection.registerTypeIfPresent(classLoader,
-					"org.springframework." + handler + ".listener.ConditionalRejectingErrorHandler",
-					(type) -> type.withField("exceptionStrategy"));
-		}
 		for (String acknowledger : List.of("org.springframework.kafka.support.Acknowledgment",
 				"com.rabbitmq.client.Channel", "org.springframework.amqp.rabbit.connection.ChannelProxy",
 				"jakarta.jms.Message", "jakarta.jms.TextMessage", "jakarta.jms.BytesMessage", "jakarta.jms.MapMessage",

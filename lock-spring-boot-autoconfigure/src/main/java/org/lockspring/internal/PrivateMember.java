@@ -3,8 +3,10 @@ package org.lockspring.internal;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -16,7 +18,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * The members of other libraries that this one needs, although they are not public. Any
- * version may drop one, so startup reports those that are missing.
+ * version may drop one, so startup reports those that are missing, except where the code
+ * that reads one deals with its absence.
  */
 public enum PrivateMember {
 
@@ -64,7 +67,18 @@ public enum PrivateMember {
 	JMS_METHOD("org.springframework.jms.listener.adapter.MessagingMessageListenerAdapter", "getHandlerMethod()",
 			"a JMS message whose lock is busy uses up the broker's delivery attempts"),
 
-	REDISSON_COMMANDS("org.redisson.RedissonObject", "commandExecutor", "the locks in lock.redisson.names fail");
+	REDISSON_COMMANDS("org.redisson.RedissonObject", "commandExecutor", "the locks in lock.redisson.names fail"),
+
+	KAFKA_BACK_OFF("org.springframework.kafka.listener.DefaultAfterRollbackProcessor", "backOff"),
+
+	KAFKA_FAILURE_TRACKER("org.springframework.kafka.listener.FailedRecordProcessor", "failureTracker"),
+
+	KAFKA_RECOVERER("org.springframework.kafka.listener.FailedRecordTracker", "recoverer"),
+
+	RABBIT_EXCEPTION_STRATEGY(movedClass("org.springframework.amqp.listener.ConditionalRejectingErrorHandler",
+			"org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler"), "exceptionStrategy"),
+
+	MONGO_SESSION("org.springframework.data.mongodb.MongoResourceHolder", "session");
 
 	private final String owner;
 
@@ -76,11 +90,20 @@ public enum PrivateMember {
 	@SuppressWarnings("ImmutableEnumChecker") // nothing changes it after this constructor
 	private final Optional<AccessibleObject> resolved;
 
+	/** For a member whose absence startup does not report. */
+	PrivateMember(String owner, String member) {
+		this(owner, member, "");
+	}
+
 	PrivateMember(String owner, String member, String consequence) {
 		this.owner = owner;
 		this.member = member;
 		this.consequence = consequence;
 		this.resolved = resolve(owner, member);
+	}
+
+	private static String movedClass(String name, String formerName) {
+		return ClassUtils.isPresent(name, PrivateMember.class.getClassLoader()) ? name : formerName;
 	}
 
 	private static Optional<AccessibleObject> resolve(String owner, String member) {
@@ -98,7 +121,7 @@ public enum PrivateMember {
 	/** Return the members that a library on the class path lacks. */
 	public static Stream<PrivateMember> missing() {
 		return Stream.of(values())
-			.filter((each) -> each.isMissing()
+			.filter((each) -> each.isMissing() && !each.consequence.isEmpty()
 					&& ClassUtils.isPresent(each.type(), PrivateMember.class.getClassLoader()));
 	}
 
@@ -127,6 +150,24 @@ public enum PrivateMember {
 				}
 			});
 		}
+	}
+
+	/**
+	 * Replace the values that match in all fields of an object. This is for the contents
+	 * of Hibernate's collections, whose field differs with each class.
+	 * @return the former values
+	 */
+	public static List<@Nullable Object> replace(Object target, Predicate<@Nullable Object> matches,
+			Object replacement) {
+		List<Field> fields = new ArrayList<>();
+		ReflectionUtils.doWithFields(target.getClass(), fields::add,
+				(field) -> field.trySetAccessible() && matches.test(ReflectionUtils.getField(field, target)));
+		List<@Nullable Object> former = new ArrayList<>();
+		for (Field field : fields) {
+			former.add(ReflectionUtils.getField(field, target));
+			ReflectionUtils.setField(field, target, replacement);
+		}
+		return former;
 	}
 
 	public boolean isMissing() {

@@ -1,6 +1,5 @@
 package org.lockspring.jpa;
 
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -21,10 +20,10 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.PrivateMember;
 
 import org.springframework.util.Assert;
 import org.springframework.util.ObjectUtils;
-import org.springframework.util.ReflectionUtils;
 
 /** A collection that the caller has loaded, compared with its rows. */
 final class LoadedCollection {
@@ -198,14 +197,9 @@ final class LoadedCollection {
 	 * {@code ConcurrentModificationException}. Hibernate has no method for this.
 	 */
 	private void spareIterators(ReplacedValues replacedValues) {
-		List<Field> fields = new ArrayList<>();
-		ReflectionUtils.doWithFields(this.collection.getClass(), fields::add, (field) -> field.trySetAccessible()
-				&& this.collection.isWrapper(ReflectionUtils.getField(field, this.collection)));
 		Object backing = this.persister.getCollectionSemantics().instantiateRaw(this.stored.size(), this.persister);
-		for (Field field : fields) {
-			Object old = ReflectionUtils.getField(field, this.collection);
+		for (Object old : PrivateMember.replace(this.collection, this.collection::isWrapper, backing)) {
 			replacedValues.watch(() -> isApplied(elements(old)));
-			ReflectionUtils.setField(field, this.collection, backing);
 		}
 	}
 

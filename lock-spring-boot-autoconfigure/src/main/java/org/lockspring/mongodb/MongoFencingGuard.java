@@ -1,6 +1,7 @@
 package org.lockspring.mongodb;
 
 import java.time.Duration;
+import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,6 +18,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.transaction.TransactionConflictException;
@@ -24,8 +26,6 @@ import org.lockspring.internal.transaction.TransactionReports;
 import org.lockspring.internal.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.BeansException;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.dao.CannotAcquireLockException;
@@ -174,11 +174,11 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 	private void checkWriteConcern(String database) {
 		WriteConcern concern;
 		try {
-			concern = (new DirectFieldAccessor(currentTransaction())
-				.getPropertyValue("session") instanceof ClientSession session)
-						? session.getTransactionOptions().getWriteConcern() : null;
+			concern = (PrivateMember.MONGO_SESSION.get(currentTransaction())
+				.orElseThrow() instanceof ClientSession session) ? session.getTransactionOptions().getWriteConcern()
+						: null;
 		}
-		catch (BeansException | IllegalStateException ex) {
+		catch (NoSuchElementException | IllegalStateException ex) {
 			concern = this.factory.getMongoDatabase().getWriteConcern();
 		}
 		if (concern != null && Integer.valueOf(1).equals(concern.getWObject())) {

@@ -1,6 +1,6 @@
 package org.lockspring.internal.kafka;
 
-import java.util.Objects;
+import java.util.NoSuchElementException;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
@@ -9,8 +9,6 @@ import org.lockspring.internal.delivery.ListenerGuards;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
-import org.springframework.beans.BeansException;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.kafka.KafkaException;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.ContainerProperties;
@@ -64,12 +62,10 @@ public final class KafkaContainers {
 			return (container
 				.getAfterRollbackProcessor() instanceof DefaultAfterRollbackProcessor<? super K, ? super V> processor
 					&& processor.getClass() == DefaultAfterRollbackProcessor.class
-					&& SeekUtils.DEFAULT_BACK_OFF.equals(field(processor, "backOff"))
-					&& field(processor, "failureTracker.recoverer")
-						.getClass() == field(new DefaultAfterRollbackProcessor<>(), "failureTracker.recoverer")
-							.getClass()) ? processor : null;
+					&& SeekUtils.DEFAULT_BACK_OFF.equals(PrivateMember.KAFKA_BACK_OFF.get(processor).orElseThrow())
+					&& recoverer(processor) == recoverer(new DefaultAfterRollbackProcessor<>())) ? processor : null;
 		}
-		catch (BeansException ex) {
+		catch (NoSuchElementException ex) {
 			reporter.suspect(Risk.UNSUPPORTED_VERSION, "spring-kafka",
 					"the after-rollback processor of this version cannot be examined, and the default one drops a "
 							+ "record whose lock is busy",
@@ -78,8 +74,11 @@ public final class KafkaContainers {
 		}
 	}
 
-	private static Object field(Object processor, String path) {
-		return Objects.requireNonNull(new DirectFieldAccessor(processor).getPropertyValue(path));
+	private static Class<?> recoverer(Object processor) {
+		return PrivateMember.KAFKA_FAILURE_TRACKER.get(processor)
+			.flatMap(PrivateMember.KAFKA_RECOVERER::get)
+			.orElseThrow()
+			.getClass();
 	}
 
 }

@@ -2,7 +2,7 @@ package org.lockspring.internal.rabbit;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -16,8 +16,6 @@ import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.aop.ProxyMethodInvocation;
-import org.springframework.beans.BeansException;
-import org.springframework.beans.DirectFieldAccessor;
 
 /**
  * The outermost advice of a container, so that the application's own sees each failure
@@ -59,17 +57,13 @@ public final class RabbitAdvice implements MethodInterceptor {
 	 */
 	private static boolean isDefault(Object handler) {
 		Object standard = PrivateMember.RABBIT_ERROR_HANDLER.get(new SimpleMessageListenerContainer()).orElseThrow();
-		try {
-			return handler.getClass() == standard.getClass() && strategy(handler) == strategy(standard);
-		}
-		catch (BeansException ex) {
-			return false; // reported as the application's own
-		}
+		// One that cannot be examined is reported as the application's own
+		return handler.getClass() == standard.getClass() && strategy(handler).isPresent()
+				&& strategy(handler).equals(strategy(standard));
 	}
 
-	private static Class<?> strategy(Object handler) {
-		return Objects.requireNonNull(new DirectFieldAccessor(handler).getPropertyValue("exceptionStrategy"))
-			.getClass();
+	private static Optional<Class<?>> strategy(Object handler) {
+		return PrivateMember.RABBIT_EXCEPTION_STRATEGY.get(handler).map(Object::getClass);
 	}
 
 	@Override
