@@ -22,6 +22,7 @@ import org.lockspring.internal.check.ModeConflictCheck;
 import org.lockspring.internal.check.MongoDatabaseCheck;
 import org.lockspring.internal.check.MongoTraces;
 import org.lockspring.internal.check.PropertyCheck;
+import org.lockspring.internal.check.RedisCacheCheck;
 import org.lockspring.internal.check.SqlTraces;
 import org.lockspring.internal.check.TraceSource;
 import org.lockspring.internal.check.UnusedRedisCheck;
@@ -45,6 +46,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.util.StringUtils;
 
@@ -102,6 +104,18 @@ class LockMistakeConfiguration implements AopInfrastructureBean {
 			.filter((mode) -> ((mode == LockMode.EFFICIENCY) ? properties.efficiency().backend()
 					: properties.correctness().backend()) == null)
 			.collect(Collectors.toMap(Function.identity(), LockBackendType::property));
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnClass(RedisCacheWriter.class)
+	@ConditionalOnLocksEnabled
+	static class Redis implements AopInfrastructureBean {
+
+		@Bean
+		RedisCacheCheck distributedLockRedisCacheCheck(ConfigurableListableBeanFactory beanFactory) {
+			return new RedisCacheCheck(beanFactory);
+		}
+
 	}
 
 	@Configuration(proxyBeanMethods = false)
