@@ -2,6 +2,8 @@ package org.lockspring.core;
 
 import java.time.Duration;
 
+import org.lockspring.internal.base.line.Limits;
+
 /**
  * Limits for the hand-over of a lock within one process while other processes wait.
  *
@@ -16,5 +18,9 @@ public record HandOverLimits(boolean enabled, int maxConsecutive, Duration maxTi
 	 * The default limits: 1000 times within 50 ms.
 	 */
 	public static final HandOverLimits DEFAULT = new HandOverLimits(true, 1000, Duration.ofMillis(50));
+
+	Limits forLines() {
+		return new Limits(this.enabled, this.maxConsecutive, this.maxTime);
+	}
 
 }

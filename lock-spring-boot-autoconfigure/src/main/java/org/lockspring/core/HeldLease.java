@@ -23,6 +23,7 @@ import org.lockspring.internal.OccupiedLease;
 import org.lockspring.internal.PendingChecks;
 import org.lockspring.internal.UsedLease;
 import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.report.TerminationObserver;
 
 /**

@@ -30,12 +30,14 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredNames;
-import org.lockspring.core.LockLine.Effect;
-import org.lockspring.core.LockLine.Event;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StoredOwner;
 import org.lockspring.internal.Permits;
 import org.lockspring.internal.RenewalThreads;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.LockLine.Effect;
+import org.lockspring.internal.base.line.LockLine.Event;
+import org.lockspring.internal.base.line.Share;
 
 import org.springframework.core.log.LogMessage;
 

@@ -25,6 +25,9 @@ import org.lockspring.core.SectionRequest.Use;
 import org.lockspring.internal.FailureListener;
 import org.lockspring.internal.LocalTransactions;
 import org.lockspring.internal.RenewalThreads;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.Rules;
+import org.lockspring.internal.keys.SubmissionLabels;
 import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 
@@ -92,8 +95,9 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			Executor renewals, Consumer<LockLostEvent> losses, LockScheduler scheduler) {
 		this.owners = new Owners(settings.instance());
 		LockBackend issuer = backends.correctness();
-		LockLine.Rules rules = new LockLine.Rules(settings.handOver(), this.owners, scheduler::random,
-				issuer != null && issuer.supportsTokenBatches());
+		Rules rules = new Rules(settings.handOver().forLines(),
+				(request) -> SubmissionLabels.owner(request, this.owners.get()), this.owners, Owners::holder,
+				scheduler::random, issuer != null && issuer.supportsTokenBatches());
 		LockLines lines = new LockLines(backends, new StoredNames(settings.namespace()),
 				(name) -> new LockLine(name, rules), scheduler, renewals);
 		List<LeaseParticipant> all = List.copyOf(participants);

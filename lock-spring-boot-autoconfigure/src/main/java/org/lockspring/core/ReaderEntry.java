@@ -6,6 +6,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.Share;
 
 /**
  * One reader's part of a {@link Share}, and the key of that reader's {@link LockLine}.

@@ -24,6 +24,7 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.base.line.LockLine;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew

@@ -13,6 +13,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.LockLine;
 
 /**
  * A caller in the queue of one {@link LockLine}, until its one answer: a

@@ -22,11 +22,16 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
+import org.lockspring.internal.base.line.LockLine;
+
 /**
- * Loads this package once more, with a {@link PlantedDefect}. The changed class is
- * compiled into memory.
+ * Loads the engine and its state machine once more, with a {@link PlantedDefect}. The
+ * changed classes are compiled into memory.
  */
 final class DefectiveClasses extends ClassLoader {
+
+	private static final List<String> PACKAGES = List.of(LockLine.class.getPackageName(),
+			LockLines.class.getPackageName());
 
 	private static final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 
@@ -37,19 +42,37 @@ final class DefectiveClasses extends ClassLoader {
 
 	DefectiveClasses(PlantedDefect defect) throws IOException {
 		super(DefectiveClasses.class.getClassLoader());
-		String file = defect.type().getName().replace('.', '/') + ".java";
-		String source = defect.plantIn(Files.readString(Path.of("src/main/java", file)));
-		JavaFileObject changed = new SimpleJavaFileObject(URI.create("string:///" + file), JavaFileObject.Kind.SOURCE) {
-			@Override
-			public CharSequence getCharContent(boolean ignoreEncodingErrors) {
-				return source;
-			}
-		};
-		if (!compiler
-			.getTask(null, new Output(libraries), null, List.of("-proc:none", "-nowarn"), null, List.of(changed))
+		Map<Path, String> sources = new HashMap<>();
+		for (String type : defect.types()) {
+			Path file = file(type);
+			sources.put(file, Files.readString(file));
+		}
+		defect.plantIn(sources);
+		List<JavaFileObject> changed = sources.keySet()
+			.stream()
+			.map((file) -> source(file, sources.get(file)))
+			.toList();
+		if (!compiler.getTask(null, new Output(libraries), null, List.of("-proc:none", "-nowarn"), null, changed)
 			.call()) {
 			throw new IllegalStateException(defect + " does not compile");
 		}
+	}
+
+	private static Path file(String type) {
+		return PACKAGES.stream()
+			.map((name) -> Path.of("src/main/java", name.replace('.', '/'), type + ".java"))
+			.filter(Files::exists)
+			.findFirst()
+			.orElseThrow(() -> new IllegalStateException("There is no type " + type));
+	}
+
+	private static JavaFileObject source(Path file, String text) {
+		return new SimpleJavaFileObject(file.toUri(), JavaFileObject.Kind.SOURCE) {
+			@Override
+			public CharSequence getCharContent(boolean ignoreEncodingErrors) {
+				return text;
+			}
+		};
 	}
 
 	/** Return {@link LockSimulation#run} with the defect. */
@@ -62,7 +85,7 @@ final class DefectiveClasses extends ClassLoader {
 
 	@Override
 	protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-		if (!name.startsWith(getClass().getPackageName() + ".")) {
+		if (PACKAGES.stream().noneMatch((each) -> name.startsWith(each + "."))) {
 			return super.loadClass(name, resolve);
 		}
 		synchronized (getClassLoadingLock(name)) {

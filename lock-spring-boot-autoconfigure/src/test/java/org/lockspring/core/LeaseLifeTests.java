@@ -27,8 +27,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.internal.base.line.Lines;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -425,7 +427,7 @@ class LeaseLifeTests {
 		assertThat(this.backend.renewals).doesNotContain(LONG);
 		this.backend.renewalAnswers.complete(null);
 		extending.join();
-		assertThat(lease.remaining()).isEqualTo(Duration.ofNanos(LockLine.validity(LONG)));
+		assertThat(lease.remaining()).isEqualTo(Duration.ofNanos(Lines.validity(LONG)));
 		lease.close();
 	}
 

@@ -28,7 +28,9 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.internal.base.line.Lines;
 import org.lockspring.memory.MemoryLockBackend;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -543,7 +545,7 @@ class LockTemplateTests {
 			@Override
 			public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
 				CompletionStage<Acquisition> answer = super.acquire(attempt);
-				LockTemplateTests.this.time.advance(Duration.ofNanos(LockLine.validity(attempt.ttl())));
+				LockTemplateTests.this.time.advance(Duration.ofNanos(Lines.validity(attempt.ttl())));
 				return answer;
 			}
 

@@ -12,10 +12,13 @@ import org.lockspring.LockHolder;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.core.LockLine.Effect;
-import org.lockspring.core.LockLine.Event;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.LockLine.Effect;
+import org.lockspring.internal.base.line.LockLine.Event;
+import org.lockspring.internal.base.line.Rules;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -26,8 +29,10 @@ class LongWaitTests {
 
 	private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-	private final LockLine line = new LockLine("app:{k}",
-			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("billing"), () -> 0.5, false));
+	private final Owners owners = new Owners("billing");
+
+	private final LockLine line = new LockLine("app:{k}", new Rules(HandOverLimits.DEFAULT.forLines(),
+			(request) -> this.owners.get(), this.owners, Owners::holder, () -> 0.5, false));
 
 	private final List<Long> reports = new ArrayList<>();
 

@@ -27,17 +27,19 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.Lines;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.NonBlocking;
 import reactor.core.scheduler.Schedulers;
+
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -50,7 +52,7 @@ class ReactiveLockTests {
 
 	private static final Duration LONG = Duration.ofSeconds(30);
 
-	private static final Duration VALIDITY = Duration.ofNanos(LockLine.validity(LongTtl.VALUE));
+	private static final Duration VALIDITY = Duration.ofNanos(Lines.validity(LongTtl.VALUE));
 
 	private final LockstepTime time = new LockstepTime();
 

@@ -11,8 +11,10 @@ import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.StoredNames;
-import org.lockspring.core.LockLine.Effect;
-import org.lockspring.core.LockLine.Event;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.LockLine.Effect;
+import org.lockspring.internal.base.line.LockLine.Event;
+import org.lockspring.internal.base.line.Rules;
 import org.lockspring.internal.report.Reporter;
 
 /**
@@ -72,13 +74,17 @@ final class SimulatedProcess implements LockScheduler {
 		this.clock = new SimulatedClock(simulation);
 		this.released = simulation.chance(0.25);
 		this.backend = new SimulatedBackend(simulation, this);
-		LockLine.Rules rules = new LockLine.Rules(simulation.conditions.handOver, () -> this.name + "." + ++this.owners,
-				simulation::random, this.backend.supportsTokenBatches());
+		Rules rules = new Rules(simulation.conditions.handOver.forLines(), (request) -> newOwner(), this::newOwner,
+				Owners::holder, simulation::random, this.backend.supportsTokenBatches());
 		this.line = new LockLine("unused", rules);
 		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
 				(lock) -> new WatchedLine(lock, rules, simulation, this), this, this);
 		this.sections = new Sections(new LockEngine(lines, this, SETTINGS, List.of(), (event) -> {
 		}, new Reporter()));
+	}
+
+	private String newOwner() {
+		return this.name + "." + ++this.owners;
 	}
 
 	void add(SimulatedCaller caller) {

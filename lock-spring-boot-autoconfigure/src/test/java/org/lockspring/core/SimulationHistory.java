@@ -9,7 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.core.LockLine.Hold;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.LockLine.Hold;
+import org.lockspring.internal.base.line.Share;
 
 /** What happened in one run, as a table with a row for each event. */
 final class SimulationHistory {

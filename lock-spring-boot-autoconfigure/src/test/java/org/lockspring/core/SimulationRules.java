@@ -9,8 +9,10 @@ import java.util.Map;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.core.LockLine.Effect;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.Lines;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.LockLine.Effect;
 
 /**
  * The guarantees of a lock, whatever goes wrong. The messages are the rules. Some hold
@@ -197,7 +199,7 @@ final class SimulationRules {
 		if (number > 0) {
 			require(hold.entry.createdAt() >= this.doubts.getOrDefault(process, 0L),
 					"%s gets no token from before a loss, a refusal or a revocation", hold.caller);
-			require(hold.remaining() == LockLine.validity(hold.lease.ttl()), "%s has its full ttl", hold.caller);
+			require(hold.remaining() == Lines.validity(hold.lease.ttl()), "%s has its full ttl", hold.caller);
 			require(hold.isExcused() || process.pausedTime() > 0 || !this.conditions.calm
 					|| this.simulation.store.writerEnd() - hold.since <= hold.lease.ttl().toNanos() * 107 / 100,
 					"The entry of %s does not last much longer than its ttl", hold.caller);

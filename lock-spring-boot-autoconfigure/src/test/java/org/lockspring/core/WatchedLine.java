@@ -2,6 +2,9 @@ package org.lockspring.core;
 
 import java.util.List;
 
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.Rules;
+
 /** A real line that shows its events and effects to the rules and the history. */
 final class WatchedLine extends LockLine {
 
@@ -18,7 +21,7 @@ final class WatchedLine extends LockLine {
 	}
 
 	@Override
-	List<Effect> on(Event event, long now) {
+	public List<Effect> on(Event event, long now) {
 		if (event instanceof Event.Leave leave) {
 			this.simulation.rules.left(this.process.caller(leave.caller()));
 		}

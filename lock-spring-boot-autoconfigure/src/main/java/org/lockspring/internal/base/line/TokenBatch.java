@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -23,7 +23,7 @@ import org.lockspring.fencing.FencingToken;
  * @param sentAt when the request was sent
  * @param until the latest time at which the entry still lasts for that ttl
  */
-record TokenBatch(long next, long last, Duration ttl, long sentAt, long until) {
+public record TokenBatch(long next, long last, Duration ttl, long sentAt, long until) {
 
 	/**
 	 * A store that has lost its counter continues at its clock, in microseconds. A batch
@@ -36,7 +36,7 @@ record TokenBatch(long next, long last, Duration ttl, long sentAt, long until) {
 	 * @param waiting the requests of the callers, in their order
 	 * @param ttl the ttl of the first one
 	 */
-	static int size(Stream<LockRequest> waiting, Duration ttl, HandOverLimits limits) {
+	static int size(Stream<LockRequest> waiting, Duration ttl, Limits limits) {
 		long limit = limits.enabled() ? Math.min(MAX_SIZE, Math.max(0L, limits.maxConsecutive()) + 1) : 1;
 		return (int) Math.max(1, waiting.limit(limit).takeWhile((request) -> fits(request, ttl)).count());
 	}
@@ -50,7 +50,7 @@ record TokenBatch(long next, long last, Duration ttl, long sentAt, long until) {
 	 * hand-overs, so that the last caller has its full ttl too. That margin is small,
 	 * because the entry of a crashed holder blocks others meanwhile.
 	 */
-	static Duration entryTtl(Duration ttl, HandOverLimits limits) {
+	static Duration entryTtl(Duration ttl, Limits limits) {
 		return ttl.plusMillis(Math.max(0, Math.min(limits.maxTime().toMillis(), ttl.toMillis() / 20)));
 	}
 

@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -14,7 +14,7 @@ import org.lockspring.backend.LockEntry;
  * <p>
  * Only the {@link LockLine} of the lock's name changes this object.
  */
-final class Share {
+public final class Share {
 
 	private final LockAttempt attempt;
 
@@ -28,7 +28,7 @@ final class Share {
 
 	private final Set<Object> readers = Collections.newSetFromMap(new IdentityHashMap<>(2));
 
-	Share(LockAttempt attempt, LockEntry entry, long sentAt, long end, long now, HandOverLimits limits) {
+	Share(LockAttempt attempt, LockEntry entry, long sentAt, long end, long now, Limits limits) {
 		this.attempt = attempt;
 		this.entry = entry;
 		this.sentAt = sentAt;
@@ -37,11 +37,11 @@ final class Share {
 		this.fairness.acquired(now);
 	}
 
-	LockAttempt attempt() {
+	public LockAttempt attempt() {
 		return this.attempt;
 	}
 
-	LockEntry entry() {
+	public LockEntry entry() {
 		return this.entry;
 	}
 

@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.time.Duration;
 import java.util.Comparator;
@@ -19,9 +19,9 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.core.LockLine.Effect;
-import org.lockspring.core.LockLine.Event;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.LockLine.Effect;
+import org.lockspring.internal.base.line.LockLine.Event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -143,7 +143,7 @@ class StarvationTests {
 
 		final long hold;
 
-		final LockLine.Rules rules;
+		final Rules rules;
 
 		LockLine line;
 
@@ -155,8 +155,7 @@ class StarvationTests {
 			this.world = world;
 			this.statements = statements;
 			this.hold = hold;
-			this.rules = new LockLine.Rules(HandOverLimits.DEFAULT, () -> "owner " + world.count++,
-					world.random::nextDouble, false);
+			this.rules = Lines.rules(Lines.LIMITS, () -> "owner " + world.count++, world.random::nextDouble);
 		}
 
 		void enter() {

@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.time.Duration;
 
@@ -10,8 +10,9 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockLine.Effect;
-import org.lockspring.core.LockLine.Event;
+import org.lockspring.core.LockSettings;
+import org.lockspring.internal.base.line.LockLine.Effect;
+import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.memory.MemoryLockBackend;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,8 +20,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /** When a lease and its entry end, on a virtual clock. */
 class LeaseEndTests {
 
-	private final LockLine line = new LockLine("app:{k}",
-			new LockLine.Rules(HandOverLimits.DEFAULT, new Owners("app"), () -> 0.5, false));
+	private final LockLine line = new LockLine("app:{k}", Lines.rules(Lines.LIMITS));
 
 	private final Caller caller = new Caller(new LockSettings("app").complete(LockRequest.of("k")
 		.withTtl(Duration.ofHours(1))
@@ -30,7 +30,7 @@ class LeaseEndTests {
 	@BeforeEach
 	void acquire() {
 		LockAttempt attempt = effect(Effect.Acquire.class, new Event.Enter(this.caller), 0).attempt();
-		Acquisition granted = LockLines.join(new MemoryLockBackend().acquire(attempt));
+		Acquisition granted = new MemoryLockBackend().acquire(attempt).toCompletableFuture().join();
 		effect(Effect.Grant.class, new Event.Answered(attempt, granted, null, 0), 0);
 	}
 

@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.time.Duration;
 import java.util.List;
@@ -7,8 +7,8 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.core.LockLine.Effect;
-import org.lockspring.core.LockLine.Event;
+import org.lockspring.internal.base.line.LockLine.Effect;
+import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.memory.MemoryLockBackend;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,8 +20,8 @@ class HandOverTimeTests {
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
-	private final LockLine line = new LockLine("app:{k}", new LockLine.Rules(
-			new HandOverLimits(true, 1000, Duration.ofNanos(MAX_TIME)), new Owners("app"), () -> 0.5, false));
+	private final LockLine line = new LockLine("app:{k}",
+			Lines.rules(new Limits(true, 1000, Duration.ofNanos(MAX_TIME))));
 
 	private final Caller first = new Caller("first");
 

@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -8,8 +8,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.DoubleSupplier;
-import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockException;
@@ -24,10 +22,9 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.core.LockLine.Effect.Acquire;
-import org.lockspring.core.LockLine.Effect.Renew;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.keys.SubmissionLabels;
+import org.lockspring.internal.base.line.LockLine.Effect.Acquire;
+import org.lockspring.internal.base.line.LockLine.Effect.Renew;
 
 /**
  * Everything that one process knows about one lock: the callers that wait for it, the
@@ -35,14 +32,14 @@ import org.lockspring.internal.keys.SubmissionLabels;
  * has to happen.
  * <p>
  * This is a state machine without a thread, a clock, or a store. {@link #on} takes an
- * event and the time, and returns the effects that {@link LockLines} carries out. The
+ * event and the time, and returns the effects that {@code LockLines} carries out. The
  * diagram in {@code docs/internals/architecture.md} shows the {@linkplain State states}.
  * All times are nanoseconds of one monotonic clock that starts near zero.
  * <p>
  * Readers wait in the same queue. Once they are admitted to a {@link Share}, each of them
  * holds, renews and leaves its lease in a line of its own, by the same rules.
  */
-class LockLine {
+public class LockLine {
 
 	private static final long NEVER = Long.MAX_VALUE;
 
@@ -148,7 +145,7 @@ class LockLine {
 
 	private List<Effect> effects = List.of();
 
-	LockLine(String name, Rules rules) {
+	public LockLine(String name, Rules rules) {
 		this.name = name;
 		this.rules = rules;
 		this.fairness = new Fairness(rules.limits());
@@ -160,7 +157,7 @@ class LockLine {
 	 * @param now the time, not earlier than that of the previous event
 	 * @return the effects, in the order in which to carry them out
 	 */
-	List<Effect> on(Event event, long now) {
+	public List<Effect> on(Event event, long now) {
 		this.now = now;
 		List<Effect> decided = new ArrayList<>(2);
 		this.effects = decided;
@@ -256,12 +253,12 @@ class LockLine {
 	 * the thread sends a {@link Event.Tick} and asks again: only an event ends a lease.
 	 * Otherwise, the answer to a renewal could make it valid again.
 	 */
-	long remaining(Holder caller, long now) {
+	public long remaining(Holder caller, long now) {
 		Hold held = this.hold;
 		return (held != null && held.caller().equals(caller)) ? Math.max(0, held.remaining(now)) : 0;
 	}
 
-	@Nullable Holder holder() {
+	public @Nullable Holder holder() {
 		Hold held = this.hold;
 		return (held != null) ? held.caller() : null;
 	}
@@ -269,31 +266,31 @@ class LockLine {
 	/**
 	 * Return the current hold; {@code null} if no caller of this process holds the lock.
 	 */
-	@Nullable Hold hold() {
+	public @Nullable Hold hold() {
 		return this.hold;
 	}
 
 	/** Return when the minHold of the current hold has elapsed. */
-	long minHoldEnd() {
+	public long minHoldEnd() {
 		return this.minHoldEnd;
 	}
 
 	/** Return how often the current hold was renewed. */
-	int confirmed() {
+	public int confirmed() {
 		return this.confirmed;
 	}
 
 	/** Return the callers that wait, in the order in which they will get the lock. */
-	List<Caller> waiting() {
+	public List<Caller> waiting() {
 		return List.copyOf(this.queue);
 	}
 
-	State state() {
+	public State state() {
 		return this.state;
 	}
 
 	/** Return whether nothing would be forgotten together with this line. */
-	boolean isIdle() {
+	public boolean isIdle() {
 		return this.state == State.FREE && this.queue.isEmpty() && this.removals.isEmpty() && this.shares.isEmpty()
 				&& this.reservation == null;
 	}
@@ -301,12 +298,12 @@ class LockLine {
 	/**
 	 * Return whether a caller holds the lock or waits for it, or a release is under way.
 	 */
-	boolean isUsed() {
+	public boolean isUsed() {
 		return this.used;
 	}
 
 	/** Return the latest time of the next {@link Event.Tick}. */
-	long next() {
+	public long next() {
 		return this.next;
 	}
 
@@ -314,7 +311,7 @@ class LockLine {
 	 * Return the earliest time at which a {@link Event.Tick} renews the lease. Ticks
 	 * before {@link #next()} let many leases be renewed together.
 	 */
-	long renewFrom() {
+	public long renewFrom() {
 		return this.renewFrom;
 	}
 
@@ -345,7 +342,7 @@ class LockLine {
 		int tokens = (this.rules.batches() && this.queue.size() > 1)
 				? TokenBatch.size(this.queue.stream().map(Caller::request), caller.ttl(), this.rules.limits()) : 1;
 		Duration ttl = (tokens > 1) ? TokenBatch.entryTtl(caller.ttl(), this.rules.limits()) : caller.ttl();
-		String owner = SubmissionLabels.owner(request, this.rules.owners().get());
+		String owner = this.rules.newOwner(request);
 		this.asked = new Acquire(caller,
 				new LockAttempt(this.name, owner, request.mode(), ttl, request.description(), request.shared(), tokens),
 				replaced);
@@ -539,7 +536,7 @@ class LockLine {
 			return;
 		}
 		if (this.reservation == null) {
-			this.reservation = new Reservation(first, this.name, this.rules.owners().get());
+			this.reservation = new Reservation(first, this.name, this.rules.newIdentity());
 		}
 		Effect.Reserve request = this.reservation.request(this.busyAt, this.now);
 		if (request != null) {
@@ -655,7 +652,7 @@ class LockLine {
 		}
 		TokenBatch batch = held.caller().trustsEntry() ? held.unused() : null;
 		if (batch != null && batch.serves(first.request(), first.since(), this.now)) {
-			hold(held.attempt(), held.entry(), new FencingToken(batch.next(), this.rules.owners().get()), batch,
+			hold(held.attempt(), held.entry(), new FencingToken(batch.next(), this.rules.newIdentity()), batch,
 					this.now, batch.until() + validity(batch.ttl()));
 		}
 		else if (held.attempt().mode() == LockMode.CORRECTNESS && first.request().mode() == LockMode.CORRECTNESS) {
@@ -932,16 +929,16 @@ class LockLine {
 	}
 
 	/** Return who holds the lock, in this process or in another one. */
-	@Nullable LockHolder knownHolder(long now) {
+	public @Nullable LockHolder knownHolder(long now) {
 		Hold held = this.hold;
 		if (held != null) {
-			return Owners.holder(held.attempt().owner(), Duration.ofNanos(Math.max(0, held.remaining(now))));
+			return this.rules.holder(held.attempt().owner(), Duration.ofNanos(Math.max(0, held.remaining(now))));
 		}
 		if (this.busy == null || this.busy.owner() == null) {
 			return null;
 		}
 		Duration left = this.busy.retryAfter();
-		return Owners.holder(this.busy.owner(),
+		return this.rules.holder(this.busy.owner(),
 				(left != null) ? Duration.ofNanos(Math.max(0, left.toNanos() - now + this.busyAt)) : null);
 	}
 
@@ -979,7 +976,7 @@ class LockLine {
 	}
 
 	/** The states of one lock, as one process knows it. */
-	enum State {
+	public enum State {
 
 		/** No caller of this process holds the lock or waits for it. */
 		FREE,
@@ -998,7 +995,7 @@ class LockLine {
 	}
 
 	/** A caller from its grant on. */
-	interface Holder {
+	public interface Holder {
 
 		/** Return the request, with a ttl. */
 		LockRequest request();
@@ -1023,7 +1020,7 @@ class LockLine {
 	}
 
 	/** A caller that waits for the lock. */
-	interface Caller extends Holder {
+	public interface Caller extends Holder {
 
 		/** Return when to refuse the caller if the lock is busy. */
 		long deadline();
@@ -1044,7 +1041,7 @@ class LockLine {
 	}
 
 	/** What happened. */
-	sealed interface Event {
+	public sealed interface Event {
 
 		/** A caller wants the lock. */
 		record Enter(Caller caller) implements Event {
@@ -1112,7 +1109,7 @@ class LockLine {
 	}
 
 	/** What has to be done. */
-	sealed interface Effect {
+	public sealed interface Effect {
 
 		/**
 		 * Ask the store for the lock, in the name of a caller; or have it replace the
@@ -1177,34 +1174,16 @@ class LockLine {
 	}
 
 	/**
-	 * What all locks of a process have in common.
-	 *
-	 * @param limits how long the process may keep a lock among its own callers
-	 * @param owners creates the identities of holders
-	 * @param random returns numbers from 0 to 1
-	 * @param batches whether the store issues several tokens with one request
-	 * @param streaks how the process has recently used its locks
-	 */
-	record Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random, boolean batches,
-			Streaks streaks) {
-
-		Rules(HandOverLimits limits, Supplier<String> owners, DoubleSupplier random, boolean batches) {
-			this(limits, owners, random, batches, new Streaks());
-		}
-
-	}
-
-	/**
 	 * The time during which a caller holds an entry.
 	 *
 	 * @param since when the caller began to hold it
 	 * @param end when the lease ends unless it is renewed
 	 * @param unused the tokens for the next holders, which end with this hold
 	 */
-	record Hold(Holder caller, LockAttempt attempt, LockEntry entry, Duration ttl, long since, long end,
+	public record Hold(Holder caller, LockAttempt attempt, LockEntry entry, Duration ttl, long since, long end,
 			@Nullable TokenBatch unused) {
 
-		long remaining(long now) {
+		public long remaining(long now) {
 			return Math.min(this.end - now, this.entry.sessionNanos());
 		}
 

@@ -1,4 +1,4 @@
-package org.lockspring.core;
+package org.lockspring.internal.base.line;
 
 import java.time.Duration;
 
@@ -23,7 +23,7 @@ final class Fairness {
 
 	private static final long ROUND = Duration.ofMillis(300).toNanos();
 
-	private final HandOverLimits limits;
+	private final Limits limits;
 
 	private long acquiredAt;
 
@@ -35,7 +35,7 @@ final class Fairness {
 
 	private long yieldedAt = -ROUND;
 
-	Fairness(HandOverLimits limits) {
+	Fairness(Limits limits) {
 		this.limits = limits;
 	}
 
