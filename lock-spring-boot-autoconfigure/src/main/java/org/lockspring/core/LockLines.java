@@ -34,9 +34,12 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StoredOwner;
 import org.lockspring.internal.Permits;
 import org.lockspring.internal.RenewalThreads;
+import org.lockspring.internal.base.line.Caller;
+import org.lockspring.internal.base.line.Effect;
+import org.lockspring.internal.base.line.Event;
+import org.lockspring.internal.base.line.Hold;
+import org.lockspring.internal.base.line.Holder;
 import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.LockLine.Effect;
-import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.internal.base.line.Share;
 
 import org.springframework.core.log.LogMessage;
@@ -169,7 +172,7 @@ final class LockLines implements AutoCloseable {
 	}
 
 	/** Give up one reader's part of an entry. Repeating that has no effect. */
-	CompletionStage<Ownership> unshare(Share share, LockLine.Caller reader) {
+	CompletionStage<Ownership> unshare(Share share, Caller reader) {
 		CompletionStage<Ownership> answer = STILL_HELD;
 		for (Effect effect : change(share.attempt().name(), new Event.Unshare(reader, share))) {
 			if (effect instanceof Effect.Release release && share.entry().equals(release.entry())) {
@@ -268,7 +271,7 @@ final class LockLines implements AutoCloseable {
 		}
 	}
 
-	private static Holding holding(LockLine.Holder holder) {
+	private static Holding holding(Holder holder) {
 		return (Holding) holder;
 	}
 
@@ -291,7 +294,7 @@ final class LockLines implements AutoCloseable {
 
 	private void acquire(Effect.Acquire request) {
 		LockAttempt attempt = request.attempt();
-		LockLine.Hold replaced = request.replaced();
+		Hold replaced = request.replaced();
 		long sentAt = this.scheduler.now();
 		call(() -> {
 			if (replaced != null) {
@@ -520,7 +523,7 @@ final class LockLines implements AutoCloseable {
 		List<LocalLock> locks = new ArrayList<>();
 		long now = this.scheduler.now();
 		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
-			LockLine.Hold hold = line.hold();
+			Hold hold = line.hold();
 			if (hold != null) {
 				FencingToken token = holding(hold.caller()).comparedToken();
 				locks.add(new LocalLock(shown(holding(hold.caller())), holding(hold.caller()).thread(),
@@ -556,7 +559,7 @@ final class LockLines implements AutoCloseable {
 	 */
 	boolean revoke(String key, String owner, RuntimeException cause) {
 		String name = this.names.of(key);
-		List<LockLine.Hold> holds = this.lines.values()
+		List<Hold> holds = this.lines.values()
 			.stream()
 			.map(LockLine::hold)
 			.filter(Objects::nonNull)
@@ -594,12 +597,12 @@ final class LockLines implements AutoCloseable {
 
 	/** Refuse the waiting callers, because the application is shutting down. */
 	void refuseWaiting() {
-		List<LockLine.Caller> waiting = new ArrayList<>();
+		List<Caller> waiting = new ArrayList<>();
 		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
 			waiting.addAll(line.waiting());
 			return line;
 		}));
-		for (LockLine.Caller caller : waiting) {
+		for (Caller caller : waiting) {
 			((Waiting) caller).refuse(shuttingDown(caller.request()), null);
 			cancel((Waiting) caller);
 		}
@@ -636,7 +639,7 @@ final class LockLines implements AutoCloseable {
 	}
 
 	/** A caller or a holder of one line. Its methods must not block. */
-	interface Client extends LockLine.Holder {
+	interface Client extends Holder {
 
 		/** Return the full name of the lock. */
 		String name();
@@ -647,7 +650,7 @@ final class LockLines implements AutoCloseable {
 	}
 
 	/** A caller in a queue. Its {@link #hold} returns a {@link Holding}. */
-	interface Waiting extends Client, LockLine.Caller {
+	interface Waiting extends Client, Caller {
 
 		/** Return what sends the caller's requests for the lock, which may block. */
 		Executor requests();

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.Caller;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Share;
 
@@ -13,7 +14,7 @@ import org.lockspring.internal.base.line.Share;
  * One reader's part of a {@link Share}, and the key of that reader's {@link LockLine}.
  * The store's entry is released with the last part.
  */
-record ReaderEntry(LockLines lines, Share share, LockLine.Caller reader) implements LockEntry {
+record ReaderEntry(LockLines lines, Share share, Caller reader) implements LockEntry {
 
 	@Override
 	public @Nullable FencingToken fencingToken() {

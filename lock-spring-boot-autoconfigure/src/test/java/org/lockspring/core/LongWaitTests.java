@@ -12,9 +12,10 @@ import org.lockspring.LockHolder;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
+import org.lockspring.internal.base.line.Caller;
+import org.lockspring.internal.base.line.Effect;
+import org.lockspring.internal.base.line.Event;
 import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.LockLine.Effect;
-import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.internal.base.line.Rules;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
@@ -43,7 +44,7 @@ class LongWaitTests {
 	@Test
 	void longWaitIsReportedOnceAMinute() {
 		String owner = new Owners("orders@host-3 (pid 17)").get();
-		Caller caller = new Caller(
+		TestCaller caller = new TestCaller(
 				LockRequest.of("k").withTtl(Duration.ofSeconds(30)).withWaitTime(Duration.ofHours(1)));
 		handle(new Event.Enter(caller), 0, owner);
 		for (long now = this.line.next(); now < 150 * SECOND; now = this.line.next()) {
@@ -60,7 +61,8 @@ class LongWaitTests {
 	@Test
 	void waiterWhoseSignalsGetLostAsksEverySecond() {
 		String owner = new Owners("orders").get();
-		Caller caller = new Caller(LockRequest.of("k").withTtl(LongTtl.VALUE).withWaitTime(Duration.ofHours(1)));
+		TestCaller caller = new TestCaller(
+				LockRequest.of("k").withTtl(LongTtl.VALUE).withWaitTime(Duration.ofHours(1)));
 		handle(new Event.Enter(caller), 0, owner);
 		handle(new Event.Signal(), 0, owner);
 		for (int second = 1; second <= 60; second++) {
@@ -115,7 +117,7 @@ class LongWaitTests {
 		}
 	}
 
-	private record Caller(LockRequest request) implements LockLine.Caller {
+	private record TestCaller(LockRequest request) implements Caller {
 
 		@Override
 		public long deadline() {

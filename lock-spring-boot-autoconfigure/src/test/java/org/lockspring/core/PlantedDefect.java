@@ -79,7 +79,7 @@ enum PlantedDefect {
 
 	TOKEN_OF_A_BATCH_HAS_LESS_THAN_ITS_TTL("TokenBatch", "&& now <= this.until", ""),
 
-	BATCH_OUTLIVES_A_SHORTER_TTL("LockLine", "this.since, end, null);", "this.since, end, this.unused);"),
+	BATCH_OUTLIVES_A_SHORTER_TTL("Hold", "this.since, end, null);", "this.since, end, this.unused);"),
 
 	HOLDERS_OF_A_BATCH_SHARE_AN_OWNER("LockLine", "batch.next(), this.rules.newIdentity())",
 			"batch.next(), held.attempt().owner())"),

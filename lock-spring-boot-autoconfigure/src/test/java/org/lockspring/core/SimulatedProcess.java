@@ -11,9 +11,11 @@ import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.internal.base.line.Effect;
+import org.lockspring.internal.base.line.Event;
+import org.lockspring.internal.base.line.Hold;
+import org.lockspring.internal.base.line.Holder;
 import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.LockLine.Effect;
-import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.internal.base.line.Rules;
 import org.lockspring.internal.report.Reporter;
 
@@ -45,7 +47,7 @@ final class SimulatedProcess implements LockScheduler {
 	LockLine line;
 
 	/** The line of each reader that was granted the lock. */
-	private final Map<LockLine.Holder, LockLine> readers = new HashMap<>();
+	private final Map<Holder, LockLine> readers = new HashMap<>();
 
 	private final Map<String, SimulatedCaller> callers = new HashMap<>();
 
@@ -91,7 +93,7 @@ final class SimulatedProcess implements LockScheduler {
 		this.callers.put(caller.request().caller(), caller);
 	}
 
-	SimulatedCaller caller(LockLine.Holder holder) {
+	SimulatedCaller caller(Holder holder) {
 		return this.callers.get(holder.request().caller());
 	}
 
@@ -164,7 +166,7 @@ final class SimulatedProcess implements LockScheduler {
 	/** Let an operator end the lease of this process, if it has one. */
 	void revoke() {
 		after(0, () -> {
-			LockLine.Hold hold = this.line.hold();
+			Hold hold = this.line.hold();
 			if (hold != null) {
 				this.simulation.history.add(this.simulation.now(), this, "revoke", hold.caller());
 				this.sections.engine().lines().revoke("lock", hold.attempt().owner(), REVOKED);

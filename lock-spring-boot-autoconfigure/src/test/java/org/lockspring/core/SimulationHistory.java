@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.LockLine.Hold;
+import org.lockspring.internal.base.line.Hold;
+import org.lockspring.internal.base.line.Holder;
 import org.lockspring.internal.base.line.Share;
 
 /** What happened in one run, as a table with a row for each event. */
@@ -56,7 +56,7 @@ final class SimulationHistory {
 		if (value instanceof LockAttempt attempt) {
 			return attempt.owner();
 		}
-		if (value instanceof LockLine.Holder holder) {
+		if (value instanceof Holder holder) {
 			return holder.request().caller() + (holder.request().shared() ? " reads" : "");
 		}
 		if (value instanceof Hold hold) {

@@ -10,9 +10,9 @@ import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.line.Effect;
 import org.lockspring.internal.base.line.Lines;
 import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.LockLine.Effect;
 
 /**
  * The guarantees of a lock, whatever goes wrong. The messages are the rules. Some hold

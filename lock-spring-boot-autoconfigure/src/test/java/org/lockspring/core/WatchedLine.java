@@ -2,6 +2,8 @@ package org.lockspring.core;
 
 import java.util.List;
 
+import org.lockspring.internal.base.line.Effect;
+import org.lockspring.internal.base.line.Event;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Rules;
 

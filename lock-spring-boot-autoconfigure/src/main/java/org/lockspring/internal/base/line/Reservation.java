@@ -5,8 +5,6 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.internal.base.line.LockLine.Caller;
-import org.lockspring.internal.base.line.LockLine.Effect;
 
 /**
  * Keeps new readers of all processes out while one writer waits for the present ones. It

@@ -7,8 +7,6 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.internal.base.line.LockLine.Effect;
-import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.memory.MemoryLockBackend;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,9 +21,9 @@ class HandOverTimeTests {
 	private final LockLine line = new LockLine("app:{k}",
 			Lines.rules(new Limits(true, 1000, Duration.ofNanos(MAX_TIME))));
 
-	private final Caller first = new Caller("first");
+	private final TestCaller first = new TestCaller("first");
 
-	private final Caller second = new Caller("second");
+	private final TestCaller second = new TestCaller("second");
 
 	@Test
 	void timeThatWasWaitedForTheStoreDoesNotCount() {
@@ -63,7 +61,7 @@ class HandOverTimeTests {
 		assertThat(effects).hasOnlyElementsOfType(Effect.Grant.class);
 	}
 
-	private record Caller(String name) implements LockLine.Caller {
+	private record TestCaller(String name) implements Caller {
 
 		@Override
 		public LockRequest request() {

@@ -11,8 +11,6 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LockSettings;
-import org.lockspring.internal.base.line.LockLine.Effect;
-import org.lockspring.internal.base.line.LockLine.Event;
 import org.lockspring.memory.MemoryLockBackend;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,7 +20,7 @@ class LeaseEndTests {
 
 	private final LockLine line = new LockLine("app:{k}", Lines.rules(Lines.LIMITS));
 
-	private final Caller caller = new Caller(new LockSettings("app").complete(LockRequest.of("k")
+	private final TestCaller caller = new TestCaller(new LockSettings("app").complete(LockRequest.of("k")
 		.withTtl(Duration.ofHours(1))
 		.withMaxHold(Duration.ofDays(1))
 		.withMinHold(Duration.ofMinutes(30))), Duration.ofMinutes(1).toNanos());
@@ -64,7 +62,7 @@ class LeaseEndTests {
 		return this.line.on(event, now).stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
 	}
 
-	private record Caller(LockRequest request, long deadline) implements LockLine.Caller {
+	private record TestCaller(LockRequest request, long deadline) implements Caller {
 
 	}
 

@@ -20,8 +20,6 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.line.LockLine.Effect;
-import org.lockspring.internal.base.line.LockLine.Event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -159,7 +157,7 @@ class StarvationTests {
 		}
 
 		void enter() {
-			on(new Event.Enter(new Caller(this.world.count++)));
+			on(new Event.Enter(new TestCaller(this.world.count++)));
 		}
 
 		List<Effect> on(Event event) {
@@ -234,7 +232,7 @@ class StarvationTests {
 
 	}
 
-	private record Caller(long number) implements LockLine.Caller {
+	private record TestCaller(long number) implements Caller {
 
 		private static final LockRequest REQUEST = LockRequest.of("k")
 			.withTtl(Duration.ofHours(1))
