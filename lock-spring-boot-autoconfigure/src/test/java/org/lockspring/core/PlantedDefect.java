@@ -10,19 +10,20 @@ import java.util.Map;
  */
 enum PlantedDefect {
 
-	SIGNAL_IS_IGNORED("LockLine", "if (this.state == State.WAITING && this.answered) {", "if (false) {"),
+	SIGNAL_IS_IGNORED("LockLine", "if (this.state == State.WAITING && this.answers.isKnown()) {", "if (false) {"),
 
-	DEADLINE_OF_A_LEASE_IS_NOT_MONITORED("LockLine", "time = Math.min(time, this.now + held.remaining(this.now));", ""),
+	DEADLINE_OF_A_LEASE_IS_NOT_MONITORED("Tenure", "long end = now + held.remaining(now);", "long end = NEVER;"),
 
-	DEADLINE_OF_A_CALLER_IS_NOT_MONITORED("LockLine", "long time = this.answered ? this.earliestDeadline : NEVER;",
-			"long time = NEVER;"),
+	DEADLINE_OF_A_CALLER_IS_NOT_MONITORED("LockLine",
+			"long deadline = this.answers.isKnown() ? this.queue.earliestDeadline() : NEVER;",
+			"long deadline = NEVER;"),
 
-	EXPIRED_ENTRY_IS_HANDED_OVER("LockLine", "if (held.remaining(this.now) <= 0) {", "if (false) {",
+	EXPIRED_ENTRY_IS_HANDED_OVER("LockLine, Validity", "if (held.remaining(this.now) <= 0) {", "if (false) {",
 			"&& left > ttl - ttl / 3", ""),
 
-	OLD_ENTRY_IS_HANDED_OVER("LockLine", "&& left > ttl - ttl / 3", ""),
+	OLD_ENTRY_IS_HANDED_OVER("Validity", "&& left > ttl - ttl / 3", ""),
 
-	LATE_ANSWER_REVIVES_A_LEASE("LockLine", "else if (held.remaining(this.now) > 0) {", "else {"),
+	LATE_ANSWER_REVIVES_A_LEASE("Tenure", "else if (held.remaining(now) > 0) {", "else {"),
 
 	LATE_GRANT_IS_ACCEPTED("LockLine", "if (this.now >= end) {", "if (false) {"),
 
@@ -31,39 +32,38 @@ enum PlantedDefect {
 	UNANSWERED_REQUEST_LEAVES_AN_ENTRY("LockLine", "if (answered.failure() instanceof LockException) {",
 			"if (false) {"),
 
-	NO_ALLOWANCE_FOR_CLOCK_DRIFT("LockLine", "return nanos - nanos / 100 - Duration.ofMillis(2).toNanos();",
+	NO_ALLOWANCE_FOR_CLOCK_DRIFT("Validity", "return nanos - nanos / 100 - Duration.ofMillis(2).toNanos();",
 			"return nanos;"),
 
-	VALIDITY_BEGINS_WITH_THE_ANSWER("LockLine", "long end = sentAt + validity(attempt.ttl());",
-			"long end = this.now + validity(attempt.ttl());"),
+	VALIDITY_BEGINS_WITH_THE_ANSWER("LockLine", "long end = sentAt + Validity.of(attempt.ttl());",
+			"long end = this.now + Validity.of(attempt.ttl());"),
 
-	RELEASE_IS_NOT_REPEATED("LockLine", "return gone != null && (gone", "return gone == null || (gone"),
+	RELEASE_IS_NOT_REPEATED("Releases", "return gone != null && (gone", "return gone == null || (gone"),
 
-	WITHDRAWAL_ENDS_TOO_EARLY("LockLine", "|| this.sentAt - this.since > this.attempt.ttl().toNanos());", "|| true);"),
+	WITHDRAWAL_ENDS_TOO_EARLY("Releases", "|| this.sentAt - this.since > this.attempt.ttl().toNanos());", "|| true);"),
 
-	CALLER_IS_NEVER_REFUSED("LockLine", "if (this.answered && this.now >= this.earliestDeadline) {", "if (false) {"),
+	CALLER_IS_NEVER_REFUSED("LockLine", "if (this.answers.isKnown() && this.now >= this.queue.earliestDeadline()) {",
+			"if (false) {"),
 
 	GRANT_OF_A_CANCELLED_CALLER_IS_FORGOTTEN("LockLine", "// The caller that the request was for has given up",
 			"if (false)"),
 
-	RENEWAL_OUTLIVES_THE_HANDOVER("LockLine",
-			"else if (this.renewals > 0 || this.shortestLost != null || !handOver(held)) {",
+	RENEWAL_OUTLIVES_THE_HANDOVER("LockLine", "else if (this.tenure.isRenewing() || !handOver(held)) {",
 			"else if (!handOver(held)) {"),
 
-	EXTENSION_OVERTAKES_A_RENEWAL("LockLine", "if (ttl != null && this.renewals == 0) {", "if (ttl != null) {"),
+	EXTENSION_OVERTAKES_A_RENEWAL("Tenure", "if (ttl != null && this.renewals == 0) {", "if (ttl != null) {"),
 
-	SHORTENED_ENTRY_COUNTS_AS_LONG("LockLine",
-			"this.hold = held.renewed(ttl, Math.min(held.end(), this.now + validity(ttl)));", ""),
+	SHORTENED_ENTRY_COUNTS_AS_LONG("Tenure", "change(held, ttl, Math.min(held.end(), now + Validity.of(ttl)));", ""),
 
-	LOST_RENEWAL_IS_FORGOTTEN("LockLine", "this.shortestLost = shortest(request.ttl());", ""),
+	LOST_RENEWAL_IS_FORGOTTEN("Tenure", "this.shortestLost = shortest(request.ttl());", ""),
 
-	LEASE_IS_NOT_RENEWED("LockLine", "renew(held, held.ttl(), false);", ""),
+	LEASE_IS_NOT_RENEWED("Tenure", "renew(held, held.ttl(), false, now, effects);", ""),
 
-	LEASE_IS_RENEWED_FOREVER("LockLine", "if (this.now < this.renewUntil) {", "if (true) {"),
+	LEASE_IS_RENEWED_FOREVER("Tenure", "if (now < this.renewUntil) {", "if (true) {"),
 
 	MIN_HOLD_IS_IGNORED("LockLine", "if (keepUntil > this.now) {", "if (false) {"),
 
-	KEPT_ENTRY_EXPIRES_BEFORE_ITS_RELEASE("LockLine", "Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN)",
+	KEPT_ENTRY_EXPIRES_BEFORE_ITS_RELEASE("Releases", "Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN)",
 			"Duration.ofNanos(left)"),
 
 	TOKEN_IS_SHARED("LockLine", "if (held.attempt().mode() == LockMode.CORRECTNESS && ", "if (false && "),
@@ -79,7 +79,8 @@ enum PlantedDefect {
 
 	TOKEN_OF_A_BATCH_HAS_LESS_THAN_ITS_TTL("TokenBatch", "&& now <= this.until", ""),
 
-	BATCH_OUTLIVES_A_SHORTER_TTL("Hold", "this.since, end, null);", "this.since, end, this.unused);"),
+	BATCH_OUTLIVES_A_SHORTER_TTL("Tenure", "// The entry no longer ends when the unused tokens expect it to",
+			"if (false)"),
 
 	HOLDERS_OF_A_BATCH_SHARE_AN_OWNER("LockLine", "batch.next(), this.rules.newIdentity())",
 			"batch.next(), held.attempt().owner())"),
@@ -89,16 +90,16 @@ enum PlantedDefect {
 
 	PROCESS_TAKES_THE_LOCK_BACK_AT_ONCE("Fairness", "return (long) (pause * (1 + 2 * random) / 3);", "return 0;"),
 
-	RELEASE_OF_AN_OLD_ENTRY_COUNTS_AS_BUSY("LockLine", "if (!this.repeated && (this.releasing || hasSentRelease())) {",
-			"if (false) {"),
+	RELEASE_OF_AN_OLD_ENTRY_COUNTS_AS_BUSY("LockLine",
+			"if (!this.repeated && (this.releasing || this.releases.isUnderWay())) {", "if (false) {"),
 
-	NEXT_RENEWAL_COMES_AFTER_THE_END("LockLine", "Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE))", "pause"),
+	NEXT_RENEWAL_COMES_AFTER_THE_END("Tenure", "Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE))", "pause"),
 
-	MAX_HOLD_IS_REPORTED_AGAIN("LockLine", "if (this.renewUntil > 0) {", "if (true) {"),
+	MAX_HOLD_IS_REPORTED_AGAIN("Tenure", "if (this.renewUntil > 0) {", "if (true) {"),
 
-	FORMER_TTL_REPLACES_A_SHORTER_ONE("LockLine", "held.renewed(ttl, Math.min(", "held.renewed(held.ttl(), Math.min("),
+	FORMER_TTL_REPLACES_A_SHORTER_ONE("Tenure", "change(held, ttl, Math.min(", "change(held, held.ttl(), Math.min("),
 
-	RELEASE_OVERTAKES_THE_REQUEST_TO_KEEP_THE_ENTRY("LockLine", "removal.prolonging.add(removal.kept);", ""),
+	RELEASE_OVERTAKES_THE_REQUEST_TO_KEEP_THE_ENTRY("Releases", "removal.prolonging.add(removal.kept);", ""),
 
 	VALIDITY_OF_A_RENEWAL_BEGINS_WITH_THE_ANSWER("LockLines", "new Event.Renewed(request, sentAt, found)",
 			"new Event.Renewed(request, this.scheduler.now(), found)"),
@@ -117,7 +118,7 @@ enum PlantedDefect {
 
 	USED_LEASE_HAS_NO_MIN_HOLD("HeldLease", "this.release.run(used,", "this.release.run(false,"),
 
-	WRITER_CONTINUES_THE_ENTRY_OF_A_READER("LockLine", "caller.request().shared() == attempt.shared()", "true",
+	WRITER_CONTINUES_THE_ENTRY_OF_A_READER("Validity, Callers", "caller.request().shared() == attempt.shared()", "true",
 			"if (!caller.request().shared()) {", "if (false) {"),
 
 	FIRST_READER_RELEASES_FOR_ALL("Share", "this.readers.remove(reader) && this.readers.isEmpty()",

@@ -1,13 +1,9 @@
 package org.lockspring.internal.base.line;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockException;
@@ -18,8 +14,6 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Acquisition.Busy;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.backend.LockBackend;
-import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
@@ -36,6 +30,11 @@ import org.lockspring.internal.base.line.Effect.Renew;
  * diagram in {@code docs/internals/architecture.md} shows the {@linkplain State states}.
  * All times are nanoseconds of one monotonic clock that starts near zero.
  * <p>
+ * This class decides the changes of state. Its parts keep the rest, and do not know it:
+ * {@link Callers} the queue, {@link Tenure} the hold with its renewal, {@link Releases}
+ * the pending releases, {@link Answers} why the callers wait, and {@link Retries} until
+ * when.
+ * <p>
  * Readers wait in the same queue. Once they are admitted to a {@link Share}, each of them
  * holds, renews and leaves its lease in a line of its own, by the same rules.
  */
@@ -43,28 +42,21 @@ public class LockLine {
 
 	private static final long NEVER = Long.MAX_VALUE;
 
-	/** Without it, failing renewals would follow each other ever faster near the end. */
-	private static final long MIN_RENEWAL_PAUSE = Duration.ofMillis(1).toNanos();
-
-	/** How much longer than minHold the store keeps an entry that nobody releases. */
-	private static final Duration KEPT_MARGIN = Duration.ofMillis(100);
-
-	/** How long a caller waits before a report names the holder. */
-	private static final long LONG_WAIT = Duration.ofSeconds(10).toNanos();
-
-	/** The smallest pause between two reports. */
-	private static final long REPORT_PAUSE = Duration.ofMinutes(1).toNanos();
-
 	private final String name;
 
 	private final Rules rules;
 
 	private final Fairness fairness;
 
-	private final Deque<Caller> queue = new ArrayDeque<>(1);
+	private final Callers queue = new Callers();
 
-	/** May be earlier than the earliest deadline in the queue, but never later. */
-	private long earliestDeadline = NEVER;
+	private final Answers answers = new Answers();
+
+	private final Retries retries = new Retries();
+
+	private final Tenure tenure = new Tenure();
+
+	private final Releases releases = new Releases();
 
 	private State state = State.FREE;
 
@@ -77,63 +69,8 @@ public class LockLine {
 	/** Whether the store was asked again because a release was under way. */
 	private boolean repeated;
 
-	/** When to ask again, in {@link State#WAITING}. */
-	private long retryAt;
-
-	private final Backoff backoff = new Backoff();
-
-	/** Whether it is known that the lock is held or the store unavailable. */
-	private boolean answered;
-
-	/** The store's latest answer if it was a failure; {@code null} if it was "busy". */
-	private @Nullable LockUnavailableException failure;
-
-	/** The store's latest answer "busy", and when it came. */
-	private @Nullable Busy busy;
-
-	private long busyAt;
-
-	/** When a long wait may be reported. */
-	private long reportFrom;
-
-	private @Nullable CompletableFuture<@Nullable Subscription> subscription;
-
-	/** Whether a signal has arrived since the latest request, and since listening. */
-	private boolean signalled;
-
-	private boolean signalsWork;
-
-	/** The current hold. It is immutable, so that any thread can read it. */
-	private volatile @Nullable Hold hold;
-
-	/** The number of renewals that the store has not answered. */
-	private int renewals;
-
-	/** The number of renewals in which the store has confirmed the current hold. */
-	private int confirmed;
-
-	/**
-	 * The smallest ttl of the renewals without an answer. The store may receive them
-	 * after later ones, so the lease does not count on more.
-	 */
-	private @Nullable Duration shortestLost;
-
-	/** The ttl that the entry gets as soon as no other renewal is under way. */
-	private @Nullable Duration extension;
-
-	private volatile long renewFrom = NEVER;
-
-	private long renewBy = NEVER;
-
-	private long renewUntil;
-
-	/** When the minHold of the current hold has elapsed. */
-	private long minHoldEnd;
-
-	private final List<Removal> removals = new ArrayList<>(1);
-
-	/** The shared entries that readers may still join. */
-	private final List<Share> shares = new ArrayList<>(0);
+	/** Most locks have no readers, and need none. */
+	private @Nullable Shares shares;
 
 	private @Nullable Reservation reservation;
 
@@ -169,7 +106,8 @@ public class LockLine {
 			abandon(ex);
 			this.next = findNext();
 		}
-		this.used = this.state == State.ASKING || this.state == State.HELD || !this.queue.isEmpty() || hasSentRelease();
+		this.used = this.state == State.ASKING || this.state == State.HELD || !this.queue.isEmpty()
+				|| this.releases.isUnderWay();
 		// The effects refer to callers, which a held lock must not keep in memory
 		this.effects = List.of();
 		return decided;
@@ -178,22 +116,19 @@ public class LockLine {
 	private void handle(Event event) {
 		if (event instanceof Event.Enter enter) {
 			this.queue.add(enter.caller());
-			this.earliestDeadline = Math.min(this.earliestDeadline, enter.caller().deadline());
 		}
 		else if (event instanceof Event.Cancel cancel) {
-			if (this.queue.remove(cancel.caller())) {
-				this.effects.add(new Effect.Refuse(cancel.caller(), null, null));
-			}
+			this.queue.refuse(cancel.caller(), null, this.effects);
 		}
 		else if (event instanceof Event.Leave leave) {
 			leave(leave.caller(), leave.used());
 		}
 		else if (event instanceof Event.Forsake forsake && forsake.caller().equals(holder())) {
-			this.hold = null;
+			this.tenure.end();
 			free();
 		}
 		else if (event instanceof Event.Extend extend) {
-			extend(extend);
+			this.tenure.extend(extend, this.now, this.effects);
 		}
 		else if (event instanceof Event.Answered answered && isAsked(answered.attempt())) {
 			answered(Objects.requireNonNull(this.asked), answered);
@@ -228,13 +163,11 @@ public class LockLine {
 	private void abandon(Throwable failure) {
 		this.effects.replaceAll((effect) -> (effect instanceof Effect.Grant grant)
 				? new Effect.Refuse(grant.caller(), failure, null) : effect);
-		this.queue.forEach((caller) -> this.effects.add(new Effect.Refuse(caller, failure, null)));
-		this.queue.clear();
-		this.earliestDeadline = NEVER;
-		this.shares.clear();
+		this.queue.refuseAll(failure, this.effects);
+		this.shares = null;
 		this.reservation = null;
-		Hold held = this.hold;
-		this.hold = null;
+		Hold held = this.tenure.hold();
+		this.tenure.end();
 		if (held != null) {
 			this.effects.add(new Effect.Abandon(held.caller(), failure));
 			release(held.attempt(), held.entry());
@@ -254,12 +187,12 @@ public class LockLine {
 	 * Otherwise, the answer to a renewal could make it valid again.
 	 */
 	public long remaining(Holder caller, long now) {
-		Hold held = this.hold;
-		return (held != null && held.caller().equals(caller)) ? Math.max(0, held.remaining(now)) : 0;
+		Hold held = this.tenure.holdOf(caller);
+		return (held != null) ? Math.max(0, held.remaining(now)) : 0;
 	}
 
 	public @Nullable Holder holder() {
-		Hold held = this.hold;
+		Hold held = this.tenure.hold();
 		return (held != null) ? held.caller() : null;
 	}
 
@@ -267,22 +200,22 @@ public class LockLine {
 	 * Return the current hold; {@code null} if no caller of this process holds the lock.
 	 */
 	public @Nullable Hold hold() {
-		return this.hold;
+		return this.tenure.hold();
 	}
 
 	/** Return when the minHold of the current hold has elapsed. */
 	public long minHoldEnd() {
-		return this.minHoldEnd;
+		return this.tenure.minHoldEnd();
 	}
 
 	/** Return how often the current hold was renewed. */
 	public int confirmed() {
-		return this.confirmed;
+		return this.tenure.confirmed();
 	}
 
 	/** Return the callers that wait, in the order in which they will get the lock. */
 	public List<Caller> waiting() {
-		return List.copyOf(this.queue);
+		return this.queue.toList();
 	}
 
 	public State state() {
@@ -291,8 +224,8 @@ public class LockLine {
 
 	/** Return whether nothing would be forgotten together with this line. */
 	public boolean isIdle() {
-		return this.state == State.FREE && this.queue.isEmpty() && this.removals.isEmpty() && this.shares.isEmpty()
-				&& this.reservation == null;
+		return this.state == State.FREE && this.queue.isEmpty() && this.releases.isEmpty()
+				&& (this.shares == null || this.shares.isEmpty()) && this.reservation == null;
 	}
 
 	/**
@@ -312,19 +245,7 @@ public class LockLine {
 	 * before {@link #next()} let many leases be renewed together.
 	 */
 	public long renewFrom() {
-		return this.renewFrom;
-	}
-
-	/**
-	 * Return how long an entry is certainly there, counted from before the request was
-	 * sent: the clock of the store may be one percent faster, and it may count in
-	 * milliseconds. This is the allowance of the <a href=
-	 * "https://redis.io/docs/latest/develop/use/patterns/distributed-locks/">Redis
-	 * documentation</a>.
-	 */
-	static long validity(Duration ttl) {
-		long nanos = ttl.toNanos();
-		return nanos - nanos / 100 - Duration.ofMillis(2).toNanos();
+		return this.tenure.renewFrom();
 	}
 
 	// Asking the store
@@ -337,10 +258,10 @@ public class LockLine {
 		LockRequest request = caller.request();
 		this.state = State.ASKING;
 		this.rules.streaks().asking(this.name, this.now);
-		this.signalled = false;
-		this.releasing = hasSentRelease();
+		this.retries.asking();
+		this.releasing = this.releases.isUnderWay();
 		int tokens = (this.rules.batches() && this.queue.size() > 1)
-				? TokenBatch.size(this.queue.stream().map(Caller::request), caller.ttl(), this.rules.limits()) : 1;
+				? TokenBatch.size(this.queue.requests(), caller.ttl(), this.rules.limits()) : 1;
 		Duration ttl = (tokens > 1) ? TokenBatch.entryTtl(caller.ttl(), this.rules.limits()) : caller.ttl();
 		String owner = this.rules.newOwner(request);
 		this.asked = new Acquire(caller,
@@ -354,7 +275,7 @@ public class LockLine {
 			granted(request, granted.entry(), answered.sentAt());
 		}
 		else if (answered.answer() instanceof Busy busy) {
-			this.backoff.busy(busy.owner(), answered.sentAt(), this.now);
+			this.retries.busy(busy, answered.sentAt(), this.now);
 			busy(busy, request.replaced());
 		}
 		else if (answered.answer() instanceof Acquisition.Refused refused) {
@@ -370,10 +291,10 @@ public class LockLine {
 
 	private void granted(Acquire request, LockEntry entry, long sentAt) {
 		LockAttempt attempt = request.attempt();
-		long end = sentAt + validity(attempt.ttl());
+		long end = sentAt + Validity.of(attempt.ttl());
 		Caller first = this.queue.peek();
 		Duration ttl = request.caller().ttl();
-		TokenBatch batch = TokenBatch.of(entry, ttl, sentAt, end - validity(ttl));
+		TokenBatch batch = TokenBatch.of(entry, ttl, sentAt, end - Validity.of(ttl));
 		if (this.now >= end) {
 			release(attempt, entry);
 			pause(new LockUnavailableException(
@@ -381,7 +302,8 @@ public class LockLine {
 						.formatted(attempt.description(), attempt.ttl().toMillis()),
 					null, true));
 		}
-		else if (first != null && (first.equals(request.caller()) || standsIn(first, attempt, entry, batch, end))) {
+		else if (first != null
+				&& (first.equals(request.caller()) || Validity.standsIn(first, attempt, entry, batch, end, this.now))) {
 			if (attempt.shared()) {
 				share(new Share(attempt, entry, sentAt, end, this.now, this.rules.limits()));
 				return;
@@ -399,32 +321,21 @@ public class LockLine {
 		}
 	}
 
-	/** Return whether a caller can use the grant of one that has given up. */
-	private boolean standsIn(Caller caller, LockAttempt attempt, LockEntry entry, @Nullable TokenBatch batch,
-			long end) {
-		if (batch != null && entry.isTransferable() && batch.serves(caller.request(), caller.since(), this.now)) {
-			return true;
-		}
-		return suits(caller, attempt, entry, end) && (batch == null || batch.isIssuedAfter(caller.since()));
-	}
-
 	private void busy(Busy answer, @Nullable Hold replaced) {
 		// The store may have failed to recognize the entry that it was to replace
 		releaseReplaced(replaced);
 		this.fairness.contended();
-		this.busy = answer;
-		this.busyAt = this.now;
-		if (!this.repeated && (this.releasing || hasSentRelease())) {
+		this.answers.busy(answer, this.now);
+		if (!this.repeated && (this.releasing || this.releases.isUnderWay())) {
 			// The entry may be our own: ask again when the store has answered its release
 			this.asked = null;
 			this.repeated = true;
-			this.state = hasSentRelease() ? State.ASKING : State.FREE;
+			this.state = this.releases.isUnderWay() ? State.ASKING : State.FREE;
 			return;
 		}
 		pause(null);
 		if (answer.retryAfter() != null) {
-			this.retryAt = Math.min(this.retryAt,
-					this.now + Math.max(answer.retryAfter().toNanos(), Backoff.MIN_PAUSE / 10));
+			this.retries.expectExpiry(answer.retryAfter(), this.now);
 		}
 	}
 
@@ -435,9 +346,7 @@ public class LockLine {
 			return;
 		}
 		free();
-		if (this.queue.remove(request.caller())) {
-			this.effects.add(new Effect.Refuse(request.caller(), reason, null));
-		}
+		this.queue.refuse(request.caller(), reason, this.effects);
 	}
 
 	private void releaseReplaced(@Nullable Hold replaced) {
@@ -450,28 +359,20 @@ public class LockLine {
 	private void pause(@Nullable LockUnavailableException reason) {
 		this.asked = null;
 		this.repeated = false;
-		this.answered = true;
-		this.failure = reason;
 		this.state = State.WAITING;
-		if (reason != null) {
-			this.backoff.unavailable();
-		}
-		long pause = this.backoff.next(this.now, this.signalsWork);
-		this.retryAt = this.now + (this.signalled ? this.fairness.handicap(this.now)
-				: (long) (pause * (1 + this.rules.random().getAsDouble()) / 2));
+		this.answers.denied(reason);
+		this.retries.pause(reason != null, this.fairness.handicap(this.now), this.rules.random(), this.now);
 	}
 
 	private void signal() {
-		this.signalled = true;
-		this.signalsWork = true;
-		this.backoff.signalled();
-		if (this.state == State.WAITING && this.answered) {
-			this.retryAt = Math.min(this.retryAt, this.now + this.fairness.handicap(this.now));
+		this.retries.signal();
+		if (this.state == State.WAITING && this.answers.isKnown()) {
+			this.retries.notAfter(this.now + this.fairness.handicap(this.now));
 		}
 	}
 
 	private void free() {
-		this.answered = false;
+		this.answers.outdate();
 		this.repeated = false;
 		this.asked = null;
 		this.state = State.FREE;
@@ -480,40 +381,13 @@ public class LockLine {
 	// Sharing
 
 	private void share(Share share) {
-		admit(this.queue.remove(), share);
-		this.shares.add(share);
-		this.failure = null;
-		this.busy = null;
-		this.backoff.reset();
-		free();
-	}
-
-	private void admit(Caller reader, Share share) {
-		share.add(reader);
-		this.effects.add(new Effect.Admit(reader, share));
-	}
-
-	/** Let the readers ahead of the first writer join the entries of this process. */
-	private void admitReaders() {
-		this.shares.removeIf((share) -> !share.isOpen(this.now));
-		for (Iterator<Caller> callers = this.queue.iterator(); callers.hasNext() && !this.shares.isEmpty();) {
-			Caller caller = callers.next();
-			if (!caller.request().shared()) {
-				break;
-			}
-			for (Share share : this.shares) {
-				if (share.isOpen(this.now) && suits(caller, share.attempt(), share.entry(), share.end())) {
-					callers.remove();
-					admit(caller, share);
-					break;
-				}
-			}
+		if (this.shares == null) {
+			this.shares = new Shares();
 		}
-	}
-
-	/** Return whether the latest answer has refused a writer because of readers. */
-	private boolean isHeldByReaders() {
-		return this.answered && this.failure == null && this.busy != null && LockBackend.isReaders(this.busy.owner());
+		this.shares.add(share, this.queue.removeFirst(), this.effects);
+		this.answers.granted();
+		this.retries.granted();
+		free();
 	}
 
 	/** Hold back new readers for as long as the first caller is a writer that waits. */
@@ -526,19 +400,19 @@ public class LockLine {
 				release(end.attempt(), end.entry());
 			}
 		}
-		if (first == null || !isHeldByReaders()) {
+		if (first == null || !this.answers.isHeldByReaders()) {
 			return;
 		}
 		if (first.request().shared()) {
 			// That answer says nothing about a reader
-			this.answered = false;
+			this.answers.outdate();
 			this.state = (this.state == State.WAITING) ? State.FREE : this.state;
 			return;
 		}
 		if (this.reservation == null) {
 			this.reservation = new Reservation(first, this.name, this.rules.newIdentity());
 		}
-		Effect.Reserve request = this.reservation.request(this.busyAt, this.now);
+		Effect.Reserve request = this.reservation.request(this.answers.busyAt(), this.now);
 		if (request != null) {
 			this.effects.add(request);
 		}
@@ -553,28 +427,20 @@ public class LockLine {
 	 */
 	private void hold(LockAttempt attempt, LockEntry entry, @Nullable FencingToken token, @Nullable TokenBatch batch,
 			long sentAt, long end) {
-		Caller caller = this.queue.element();
-		this.hold = new Hold(caller.hold(entry, token, this.now), attempt, entry, caller.ttl(), this.now,
-				Math.min(end, this.now + validity(caller.ttl())), (batch != null) ? batch.rest() : null);
-		this.effects.add(new Effect.Grant(this.queue.remove(), entry));
+		Caller caller = this.queue.first();
+		Hold held = new Hold(caller.hold(entry, token, this.now), attempt, entry, caller.ttl(), this.now,
+				Math.min(end, this.now + Validity.of(caller.ttl())));
+		this.effects.add(new Effect.Grant(this.queue.removeFirst(), entry));
 		this.asked = null;
-		this.answered = true;
-		this.failure = null;
-		this.busy = null;
 		this.state = State.HELD;
-		this.backoff.reset();
-		this.renewals = 0;
-		this.confirmed = 0;
-		this.shortestLost = null;
-		this.extension = null;
-		this.renewUntil = this.now + caller.maxHold().toNanos();
-		this.minHoldEnd = this.now + caller.request().minHold().toNanos();
-		planRenewal(sentAt, caller.ttl());
+		this.answers.granted();
+		this.retries.granted();
+		this.tenure.begin(caller, held, (batch != null) ? batch.rest() : null, sentAt);
 	}
 
 	private void leave(Holder caller, boolean used) {
-		Hold held = this.hold;
-		if (held == null || !held.caller().equals(caller)) {
+		Hold held = this.tenure.holdOf(caller);
+		if (held == null) {
 			// The thread that noticed the loss may not have reported it yet
 			this.effects.add(new Effect.Lose(caller, Ownership.HELD));
 			return;
@@ -583,15 +449,15 @@ public class LockLine {
 			lose(held, Ownership.HELD);
 			return;
 		}
-		long keepUntil = used ? this.minHoldEnd : 0;
+		long keepUntil = used ? this.tenure.minHoldEnd() : 0;
 		if (keepUntil > this.now) {
-			this.hold = null;
-			keep(held, keepUntil);
+			this.tenure.end();
+			this.releases.keep(held, keepUntil, this.now, this.effects);
 			free();
 		}
-		else if (this.renewals > 0 || this.shortestLost != null || !handOver(held)) {
+		else if (this.tenure.isRenewing() || !handOver(held)) {
 			// A renewal that is under way could change the ttl of the next holder
-			this.hold = null;
+			this.tenure.end();
 			release(held.attempt(), held.entry());
 			free();
 			if (!held.attempt().shared()) {
@@ -599,42 +465,7 @@ public class LockLine {
 			}
 			if (!this.queue.isEmpty() && this.fairness.isExhausted(this.now)) {
 				this.state = State.WAITING;
-				this.retryAt = this.now + this.fairness.yieldToOthers(this.now, this.rules.random().getAsDouble());
-			}
-		}
-	}
-
-	/** Release an entry later. */
-	private void keep(Hold held, long until) {
-		Removal removal = new Removal(held.attempt(), held.entry(), this.now);
-		removal.sent = false;
-		removal.retryAt = until;
-		this.removals.add(removal);
-		prolong(held.caller(), held.entry(), removal);
-	}
-
-	/**
-	 * Let the store keep an entry until its release. If the process ends before, the
-	 * entry expires soon after.
-	 */
-	private void prolong(Holder caller, LockEntry entry, Removal removal) {
-		long left = removal.retryAt - this.now;
-		Duration ttl = Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN);
-		removal.kept = new Renew(caller, removal.attempt, entry, ttl, true);
-		removal.prolonging.add(removal.kept);
-		this.effects.add(removal.kept);
-	}
-
-	/**
-	 * Prolong an entry again that is kept: an earlier renewal, whose answer comes only
-	 * now, may have shortened it.
-	 */
-	private void prolongAgain(Renew earlier) {
-		for (Removal removal : this.removals) {
-			removal.prolonging.remove(earlier);
-			if (removal.attempt.equals(earlier.attempt()) && removal.kept != null && !removal.kept.equals(earlier)
-					&& this.now < removal.retryAt) {
-				prolong(earlier.caller(), earlier.entry(), removal);
+				this.retries.at(this.now + this.fairness.yieldToOthers(this.now, this.rules.random().getAsDouble()));
 			}
 		}
 	}
@@ -650,17 +481,17 @@ public class LockLine {
 		if (first == null || !held.entry().isTransferable() || !this.fairness.allowsHandOver(this.now)) {
 			return false;
 		}
-		TokenBatch batch = held.caller().trustsEntry() ? held.unused() : null;
+		TokenBatch batch = held.caller().trustsEntry() ? this.tenure.unused() : null;
 		if (batch != null && batch.serves(first.request(), first.since(), this.now)) {
 			hold(held.attempt(), held.entry(), new FencingToken(batch.next(), this.rules.newIdentity()), batch,
-					this.now, batch.until() + validity(batch.ttl()));
+					this.now, batch.until() + Validity.of(batch.ttl()));
 		}
 		else if (held.attempt().mode() == LockMode.CORRECTNESS && first.request().mode() == LockMode.CORRECTNESS) {
 			ask(first, held);
-			this.hold = null;
+			this.tenure.end();
 		}
-		else if (suits(first, held.attempt(), held.entry(), held.end())) {
-			hold(held.attempt(), held.entry(), held.entry().fencingToken(), null, held.end() - validity(held.ttl()),
+		else if (Validity.suits(first, held.attempt(), held.entry(), held.end(), this.now)) {
+			hold(held.attempt(), held.entry(), held.entry().fencingToken(), null, held.end() - Validity.of(held.ttl()),
 					held.end());
 		}
 		else {
@@ -670,20 +501,8 @@ public class LockLine {
 		return true;
 	}
 
-	/**
-	 * Return whether a caller can use an entry that was created for another one. The
-	 * entry must last for most of the caller's ttl. It must not last longer, since it
-	 * blocks others if the process crashes.
-	 */
-	private boolean suits(Caller caller, LockAttempt attempt, LockEntry entry, long end) {
-		long ttl = caller.ttl().toNanos();
-		long left = end - this.now;
-		return entry.isTransferable() && caller.request().mode() == attempt.mode()
-				&& caller.request().shared() == attempt.shared() && left <= ttl && left > ttl - ttl / 3;
-	}
-
 	private void lose(Hold held, Ownership found) {
-		this.hold = null;
+		this.tenure.end();
 		this.effects.add(new Effect.Lose(held.caller(), found));
 		// Other readers may be using the same entry, and the last one releases it
 		if (found == Ownership.HELD || held.attempt().shared()) {
@@ -692,211 +511,87 @@ public class LockLine {
 		free();
 	}
 
-	// Renewing
-
-	/** Renew after a third of the ttl, and up to a sixth of it earlier. */
-	private void planRenewal(long sentAt, Duration ttl) {
-		this.renewBy = sentAt + ttl.toNanos() / 3;
-		this.renewFrom = this.renewBy - ttl.toNanos() / 6;
-	}
-
-	/** Renew after a pause, and in any case before the lease ends. */
-	private void renewAgainAfter(long pause) {
-		long left = Objects.requireNonNull(this.hold).remaining(this.now);
-		this.renewBy = this.now + Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE));
-		this.renewFrom = this.renewBy;
-	}
-
-	private void renewIfDue(Hold held) {
-		if (!held.caller().request().autoRenew() || this.now < this.renewFrom) {
-			return;
+	private void renewed(Renew request, long sentAt, @Nullable Ownership found) {
+		Hold held = this.tenure.hold();
+		if (held == null || !held.attempt().equals(request.attempt())) {
+			this.releases.prolongAgain(request, this.now, this.effects);
 		}
-		if (this.now < this.renewUntil) {
-			renew(held, held.ttl(), false);
+		else if (found != null && found != Ownership.HELD) {
+			lose(held, found);
 		}
 		else {
-			this.renewFrom = NEVER;
-			this.renewBy = NEVER;
-			if (this.renewUntil > 0) {
-				// Answers to earlier renewals lead here again
-				this.renewUntil = 0;
-				this.effects.add(new Effect.StopRenewing(held.caller()));
-			}
+			this.tenure.renewed(request, sentAt, found != null, this.now, this.effects);
 		}
-	}
-
-	/**
-	 * Give a lease another ttl and minHold, or only show that its holder is alive:
-	 * {@link LockRequest#maxHold()} counts from now on.
-	 */
-	private void extend(Event.Extend demand) {
-		Hold held = this.hold;
-		if (held == null || !held.caller().equals(demand.caller())) {
-			return;
-		}
-		this.renewUntil = this.now + held.caller().maxHold().toNanos();
-		if (demand.minHold() != null) {
-			this.minHoldEnd = this.now + demand.minHold().toNanos();
-		}
-		if (this.renewBy == NEVER) {
-			renewAgainAfter(0);
-		}
-		if (demand.ttl() != null) {
-			this.extension = demand.ttl();
-			sendExtension(held);
-		}
-	}
-
-	/** A renewal that overtakes another one could be undone by it. */
-	private void sendExtension(Hold held) {
-		Duration ttl = this.extension;
-		if (ttl != null && this.renewals == 0) {
-			this.extension = null;
-			renew(held, ttl, true);
-		}
-	}
-
-	private void renew(Hold held, Duration ttl, boolean extension) {
-		this.renewals++;
-		this.effects.add(new Renew(held.caller(), held.attempt(), held.entry(), ttl, extension));
-		// The store may shorten the entry although its answer is lost
-		this.hold = held.renewed(ttl, Math.min(held.end(), this.now + validity(ttl)));
-		// If no answer comes, there is time for several other requests
-		renewAgainAfter(ttl.toNanos() / 6);
-	}
-
-	private void renewed(Renew request, long sentAt, @Nullable Ownership found) {
-		Hold held = this.hold;
-		if (held == null || !held.attempt().equals(request.attempt())) {
-			prolongAgain(request);
-			return;
-		}
-		this.renewals--;
-		if (found != null && found != Ownership.HELD) {
-			lose(held, found);
-			return;
-		}
-		if (found == null) {
-			this.shortestLost = shortest(request.ttl());
-			renewAgainAfter(held.ttl().toNanos() / 20);
-		}
-		else if (held.remaining(this.now) > 0) {
-			// A late answer does not make an invalid lease valid again
-			this.confirmed++;
-			Duration ttl = shortest(request.ttl());
-			held = held.renewed(ttl, sentAt + validity(ttl));
-			this.hold = held;
-			planRenewal(sentAt, held.ttl());
-		}
-		sendExtension(held);
-	}
-
-	private Duration shortest(Duration ttl) {
-		Duration lost = this.shortestLost;
-		return (lost != null && lost.compareTo(ttl) < 0) ? lost : ttl;
 	}
 
 	// Releasing
 
-	/**
-	 * Release an entry, and repeat the request until the store has answered.
-	 * @param entry {@code null} if it is not known whether the attempt has created one
-	 */
 	private void release(LockAttempt attempt, @Nullable LockEntry entry) {
-		this.removals.add(new Removal(attempt, entry, this.now));
-		this.effects.add(new Effect.Release(attempt, entry));
-	}
-
-	private boolean hasSentRelease() {
-		for (Removal removal : this.removals) {
-			if (removal.sent) {
-				return true;
-			}
-		}
-		return false;
-	}
-
-	/**
-	 * Releases are repeated one at a time. Each request that times out adds one, so
-	 * together they would keep an overloaded store from recovering.
-	 */
-	private boolean isRepeatingRelease() {
-		for (Removal removal : this.removals) {
-			if (removal.sent && removal.repeated) {
-				return true;
-			}
-		}
-		return false;
+		this.releases.release(attempt, entry, this.now, this.effects);
 	}
 
 	private void released(Event.Released released) {
-		this.removals.removeIf((removal) -> removal.attempt.equals(released.attempt())
-				&& removal.isDoneAfter(released.gone(), this.now));
+		this.releases.released(released, this.now);
 		if (this.state == State.ASKING && this.asked == null) {
 			this.state = State.FREE;
 		}
-		if (released.attempt().shared() && isHeldByReaders()) {
+		if (released.attempt().shared() && this.answers.isHeldByReaders()) {
 			// Not every store signals a release
-			this.retryAt = this.now;
+			this.retries.at(this.now);
 		}
 	}
 
 	// Time
 
 	private void advance(boolean tick) {
-		Hold held = this.hold;
+		Hold held = this.tenure.hold();
 		if (held != null && held.remaining(this.now) <= 0) {
 			lose(held, Ownership.HELD);
 		}
-		else if (held != null && tick) {
-			renewIfDue(held);
+		else if (tick) {
+			this.tenure.renewIfDue(this.now, this.effects);
 		}
-		if (!this.shares.isEmpty()) {
-			admitReaders();
+		if (this.shares != null) {
+			this.shares.admitReaders(this.queue, this.now, this.effects);
 		}
-		if (this.answered && this.now >= this.earliestDeadline) {
+		if (this.answers.isKnown() && this.now >= this.queue.earliestDeadline()) {
 			refuseOverdue();
 		}
 		mediate();
 		pauseAfterStreak();
 		if (this.queue.isEmpty()) {
-			this.earliestDeadline = NEVER;
+			this.queue.forgetDeadlines();
 			if (this.state == State.WAITING || this.state == State.FREE) {
 				free();
 			}
-			// The next caller waits for the answer to the request of this one
-			this.answered &= this.state != State.ASKING;
-		}
-		else if (this.state == State.FREE || (this.state == State.WAITING && this.now >= retryTime())) {
-			ask(this.queue.element(), null);
-		}
-		boolean repeating = isRepeatingRelease();
-		for (Removal removal : this.removals) {
-			if (this.now >= removal.dueAt(repeating)) {
-				repeating |= removal.repeated;
-				removal.sent = true;
-				removal.sentAt = this.now;
-				removal.kept = null;
-				this.effects.add(new Effect.Release(removal.attempt, removal.entry));
+			else if (this.state == State.ASKING) {
+				// The next caller waits for the answer to the request of this one
+				this.answers.outdate();
 			}
 		}
+		else if (this.state == State.FREE || (this.state == State.WAITING && this.now >= retryTime())) {
+			ask(this.queue.first(), null);
+		}
+		this.releases.sendDue(this.now, this.effects);
 		listen();
 	}
 
 	private void pauseAfterStreak() {
-		if (this.answered || this.queue.isEmpty() || (this.state != State.FREE && this.state != State.WAITING)) {
+		if (this.answers.isKnown() || this.queue.isEmpty()
+				|| (this.state != State.FREE && this.state != State.WAITING)) {
 			return;
 		}
 		long end = this.rules.streaks().pauseEnd(this.name);
 		if (end > this.now) {
-			this.retryAt = (this.state == State.WAITING) ? Math.max(this.retryAt, end) : end;
+			this.retries.at((this.state == State.WAITING) ? Math.max(this.retries.next(), end) : end);
 			this.state = State.WAITING;
 		}
 	}
 
 	/** A caller without time left does not wait for the turn of other processes. */
 	private long retryTime() {
-		return this.answered ? this.retryAt : Math.min(this.retryAt, this.earliestDeadline);
+		return this.answers.isKnown() ? this.retries.next()
+				: Math.min(this.retries.next(), this.queue.earliestDeadline());
 	}
 
 	/**
@@ -904,75 +599,42 @@ public class LockLine {
 	 * they wait for the store's answer: a lock is not busy because the store is slow.
 	 */
 	private void refuseOverdue() {
-		this.earliestDeadline = NEVER;
-		boolean openToReaders = isHeldByReaders();
-		for (Iterator<Caller> callers = this.queue.iterator(); callers.hasNext();) {
-			Caller caller = callers.next();
-			if (this.now >= caller.deadline() && !(openToReaders && caller.request().shared())) {
-				callers.remove();
-				this.effects.add(new Effect.Refuse(caller, this.failure, knownHolder(this.now)));
-			}
-			else {
-				openToReaders &= caller.request().shared();
-				this.earliestDeadline = Math.min(this.earliestDeadline, caller.deadline());
-			}
-		}
+		this.queue.removeOverdue(this.answers.isHeldByReaders(), this.now,
+				(caller) -> this.effects.add(new Effect.Refuse(caller, this.answers.failure(), knownHolder(this.now))));
 	}
 
 	private void reportLongWait() {
-		Caller first = this.queue.peek();
-		if (first != null && this.answered && this.failure == null && this.now >= this.reportFrom
-				&& this.now - first.since() >= LONG_WAIT) {
-			this.reportFrom = this.now + REPORT_PAUSE;
-			this.effects.add(new Effect.ReportWait(first, knownHolder(this.now)));
+		Caller caller = this.answers.isHeld() ? this.queue.takeLongWait(this.now) : null;
+		if (caller != null) {
+			this.effects.add(new Effect.ReportWait(caller, knownHolder(this.now)));
 		}
 	}
 
 	/** Return who holds the lock, in this process or in another one. */
 	public @Nullable LockHolder knownHolder(long now) {
-		Hold held = this.hold;
+		Hold held = this.tenure.hold();
 		if (held != null) {
 			return this.rules.holder(held.attempt().owner(), Duration.ofNanos(Math.max(0, held.remaining(now))));
 		}
-		if (this.busy == null || this.busy.owner() == null) {
-			return null;
-		}
-		Duration left = this.busy.retryAfter();
-		return this.rules.holder(this.busy.owner(),
-				(left != null) ? Duration.ofNanos(Math.max(0, left.toNanos() - now + this.busyAt)) : null);
+		return this.answers.holder(this.rules, now);
 	}
 
 	/**
 	 * Listen for releases from the first answer "busy" until the process holds the lock.
 	 */
 	private void listen() {
-		boolean waits = this.state == State.WAITING || this.state == State.ASKING;
-		if (this.subscription != null && !waits) {
-			this.effects.add(new Effect.StopListening(this.subscription));
-			this.subscription = null;
-			this.signalsWork = false;
+		if (this.state != State.WAITING && this.state != State.ASKING) {
+			this.retries.stopListening(this.effects);
 		}
-		else if (this.subscription == null && this.state == State.WAITING && this.answered && this.failure == null) {
-			this.subscription = new CompletableFuture<>();
-			this.effects.add(new Effect.Listen(this.name, this.queue.element().request().mode(), this.subscription));
+		else if (this.state == State.WAITING && this.answers.isHeld()) {
+			this.retries.listen(this.name, this.queue.first().request().mode(), this.effects);
 		}
 	}
 
 	private long findNext() {
-		long time = this.answered ? this.earliestDeadline : NEVER;
-		Hold held = this.hold;
-		if (held != null) {
-			time = Math.min(time, this.now + held.remaining(this.now));
-			time = held.caller().request().autoRenew() ? Math.min(time, this.renewBy) : time;
-		}
-		else if (this.state == State.WAITING) {
-			time = Math.min(time, retryTime());
-		}
-		boolean repeating = isRepeatingRelease();
-		for (Removal removal : this.removals) {
-			time = Math.min(time, removal.dueAt(repeating));
-		}
-		return time;
+		long deadline = this.answers.isKnown() ? this.queue.earliestDeadline() : NEVER;
+		long own = (this.state == State.WAITING) ? retryTime() : this.tenure.next(this.now);
+		return Math.min(Math.min(deadline, own), this.releases.next());
 	}
 
 	/** The states of one lock, as one process knows it. */
@@ -991,58 +653,6 @@ public class LockLine {
 
 		/** A caller of this process holds the lock. */
 		HELD
-
-	}
-
-	/** An entry that has to be deleted. */
-	private static final class Removal {
-
-		private static final long MIN_PAUSE = Duration.ofMillis(200).toNanos();
-
-		private static final long MAX_PAUSE = Duration.ofSeconds(5).toNanos();
-
-		private final LockAttempt attempt;
-
-		private final @Nullable LockEntry entry;
-
-		private final long since;
-
-		private boolean sent = true;
-
-		private boolean repeated;
-
-		private long sentAt;
-
-		private long retryAt;
-
-		/** The latest request to keep the entry until its release. */
-		private @Nullable Renew kept;
-
-		/** Such requests without an answer. */
-		private final List<Renew> prolonging = new ArrayList<>(0);
-
-		Removal(LockAttempt attempt, @Nullable LockEntry entry, long since) {
-			this.attempt = attempt;
-			this.entry = entry;
-			this.since = since;
-			this.sentAt = since;
-		}
-
-		/**
-		 * Return when to send the release. If it overtook a request to keep the entry,
-		 * the answer to that would tell the holder that it had lost the lock.
-		 */
-		long dueAt(boolean repeating) {
-			return (this.sent || (this.repeated && repeating) || !this.prolonging.isEmpty()) ? NEVER : this.retryAt;
-		}
-
-		boolean isDoneAfter(@Nullable Boolean gone, long now) {
-			long elapsed = now - this.since;
-			this.sent = false;
-			this.repeated = true;
-			this.retryAt = now + Math.max(MIN_PAUSE, Math.min(MAX_PAUSE, elapsed / 2));
-			return gone != null && (gone || this.sentAt - this.since > this.attempt.ttl().toNanos());
-		}
 
 	}
 

@@ -23,7 +23,7 @@ import org.lockspring.fencing.FencingToken;
  * @param sentAt when the request was sent
  * @param until the latest time at which the entry still lasts for that ttl
  */
-public record TokenBatch(long next, long last, Duration ttl, long sentAt, long until) {
+record TokenBatch(long next, long last, Duration ttl, long sentAt, long until) {
 
 	/**
 	 * A store that has lost its counter continues at its clock, in microseconds. A batch

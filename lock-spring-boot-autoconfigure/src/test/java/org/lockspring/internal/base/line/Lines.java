@@ -19,7 +19,7 @@ public final class Lines {
 
 	/** Return how long a lease with a ttl is valid, in nanoseconds. */
 	public static long validity(Duration ttl) {
-		return LockLine.validity(ttl);
+		return Validity.of(ttl);
 	}
 
 	static Rules rules(Limits limits) {
