@@ -130,12 +130,15 @@ final class LockSimulation {
 	private record Action(long time, long number, Runnable task) {
 	}
 
-	/** Lets another class loader call {@link #run(long)} with types of the JDK only. */
+	/**
+	 * Lets another class loader simulate a run, without its history, through types of the
+	 * JDK only.
+	 */
 	static final class Runner implements LongFunction<Optional<String>> {
 
 		@Override
 		public Optional<String> apply(long seed) {
-			return run(seed);
+			return new LockSimulation(seed, new SimulationHistory(false)).run();
 		}
 
 	}

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.regex.MatchResult;
@@ -24,6 +23,7 @@ import org.lockspring.testing.Repetitions;
 import org.slf4j.LoggerFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 /**
  * Checks the {@linkplain SimulationRules guarantees of a lock} in simulated runs, in
@@ -35,7 +35,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("extended")
 class LockSimulationTests {
 
-	private static final long RUNS = 5000;
+	/** Enough to find every planted defect. */
+	private static final long RUNS = Repetitions.isFull() ? 5000 : 2000;
+
+	private static final long RUNS_WITH_READERS = Repetitions.isFull() ? 1000 : 400;
+
+	/**
+	 * The runs that have found the rarest defects. Trying them first only saves time: if
+	 * the simulation changes, take the new ones from the output.
+	 */
+	private static final long[] REVEALING_RUNS = { 1716, 1691, 1440, 890, 453, 277, 228, 137, 108, 106, 78, 62 };
 
 	private static final long OFFSET = Repetitions.seed(0) * RUNS;
 
@@ -64,7 +73,7 @@ class LockSimulationTests {
 
 	@Test
 	void keepsTheRulesWithReaders() {
-		for (long run = 1; run <= Long.getLong("simulation.runs", RUNS / 5); run++) {
+		for (long run = 1; run <= Long.getLong("simulation.runs", RUNS_WITH_READERS); run++) {
 			assertThat(LockSimulation.run(-OFFSET - run)).isEmpty();
 		}
 	}
@@ -78,7 +87,7 @@ class LockSimulationTests {
 
 	@Test
 	void diagramInTheDocumentationShowsEveryChangeOfState() throws IOException {
-		Set<String> seen = LongStream.rangeClosed(-40, 2000)
+		Set<String> seen = LongStream.rangeClosed(-40, Repetitions.isFull() ? 2000 : 400)
 			.mapToObj(LockSimulation::transitions)
 			.flatMap(Set::stream)
 			.collect(Collectors.toSet());
@@ -96,13 +105,18 @@ class LockSimulationTests {
 	@Tag("slow")
 	void findsDefect(PlantedDefect defect) throws Exception {
 		LongFunction<Optional<String>> simulation = new DefectiveClasses(defect).simulation();
-		OptionalLong seed = LongStream.rangeClosed(1, RUNS)
-			.map((run) -> defect.name().contains("READER") ? -run : run)
-			.filter((run) -> simulation.apply(run).isPresent())
-			.findFirst();
-		assertThat(seed).as("seed of a violation").isPresent();
-		assertThat(LockSimulation.run(seed.getAsLong())).as("the same run without the defect").isEmpty();
-		System.out.println(defect + ": " + simulation.apply(seed.getAsLong()).orElseThrow().lines().findFirst().get());
+		LongStream seeds = defect.name().contains("READER")
+				? LongStream.rangeClosed(1, RUNS_WITH_READERS).map((run) -> -run) : LongStream.concat(
+						LongStream.of(REVEALING_RUNS).filter((run) -> run <= RUNS), LongStream.rangeClosed(1, RUNS));
+		for (long seed : seeds.toArray()) {
+			Optional<String> violation = simulation.apply(seed);
+			if (violation.isPresent()) {
+				assertThat(LockSimulation.run(seed)).as("the same run without the defect").isEmpty();
+				System.out.println(defect + ": " + violation.get().lines().findFirst().get());
+				return;
+			}
+		}
+		fail("No run violates a rule");
 	}
 
 }
