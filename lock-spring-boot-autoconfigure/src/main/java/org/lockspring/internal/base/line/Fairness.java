@@ -79,7 +79,7 @@ final class Fairness {
 
 	/** Return how long to wait after a release by another process, in nanoseconds. */
 	long handicap(long now) {
-		return Math.max(0, HANDICAP - HANDICAP * (now - this.yieldedAt) / ROUND);
+		return HANDICAP - HANDICAP * Math.min(ROUND, now - this.yieldedAt) / ROUND;
 	}
 
 }
