@@ -27,7 +27,6 @@ import org.lockspring.internal.LocalTransactions;
 import org.lockspring.internal.RenewalThreads;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Rules;
-import org.lockspring.internal.keys.SubmissionLabels;
 import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 
@@ -95,8 +94,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			Executor renewals, Consumer<LockLostEvent> losses, LockScheduler scheduler) {
 		this.owners = new Owners(settings.instance());
 		LockBackend issuer = backends.correctness();
-		Rules rules = new Rules(settings.handOver().forLines(),
-				(request) -> SubmissionLabels.owner(request, this.owners.get()), this.owners, Owners::holder,
+		Rules rules = new Rules(settings.handOver().forLines(), this.owners::of, this.owners, Owners::holder,
 				scheduler::random, issuer != null && issuer.supportsTokenBatches());
 		LockLines lines = new LockLines(backends, new StoredNames(settings.namespace()),
 				(name) -> new LockLine(name, rules), scheduler, renewals);

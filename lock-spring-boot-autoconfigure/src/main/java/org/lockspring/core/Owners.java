@@ -3,6 +3,7 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -11,7 +12,9 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
+import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.GateRequests;
 import org.lockspring.internal.HostName;
 
 /**
@@ -27,6 +30,8 @@ final class Owners implements Supplier<String> {
 
 	private static final Pattern OWNER = Pattern
 		.compile("(.+) since (\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ) \\S+");
+
+	private static final List<GateRequests> GATES = GateRequests.load();
 
 	private final String instance;
 
@@ -57,6 +62,15 @@ final class Owners implements Supplier<String> {
 		// The time separates copies of a virtual machine, which nobody reseeds
 		return second.text + new UUID(random.getMostSignificantBits() ^ System.nanoTime(),
 				random.getLeastSignificantBits() + this.count.incrementAndGet());
+	}
+
+	/** Return a new owner for the entry of a request. */
+	String of(LockRequest request) {
+		String owner = get();
+		for (GateRequests gate : GATES) {
+			owner = gate.owner(request, owner);
+		}
+		return owner;
 	}
 
 	/** Return the holder that an owner names. */
