@@ -1,9 +1,5 @@
 package org.lockspring.annotation;
 
-import java.time.Instant;
-import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 import org.aopalliance.intercept.MethodInvocation;
@@ -24,8 +20,8 @@ final class AdvicePassage {
 
 	private final CallPath path;
 
-	/** The starts of this call's runs; {@code null} without {@code once}. */
-	private final @Nullable List<Instant> runs;
+	/** Keeps a retry from repeating the work; {@code null} without {@code once}. */
+	private final @Nullable Runnable closeRuns;
 
 	/** Whether the method has returned to the advice. */
 	private volatile boolean returned;
@@ -36,11 +32,11 @@ final class AdvicePassage {
 	/** Repairs a cache that has seen the result before the commit. */
 	private volatile @Nullable Consumer<Boolean> cached;
 
-	AdvicePassage(LockBeans beans, LockedMethod method, CallPath path) {
+	AdvicePassage(LockBeans beans, LockedMethod method, CallPath path, @Nullable Runnable closeRuns) {
 		this.beans = beans;
 		this.method = method;
 		this.path = path;
-		this.runs = method.isOnce() ? new CopyOnWriteArrayList<>() : null;
+		this.closeRuns = closeRuns;
 	}
 
 	/** Continue at a position, and return to the advice in front of it. */
@@ -67,9 +63,9 @@ final class AdvicePassage {
 			return rest.proceed();
 		}
 		catch (Throwable ex) {
-			if (this.returned && this.runs != null) {
+			if (this.returned && this.closeRuns != null) {
 				// A retry must not repeat work that has succeeded
-				this.runs.clear();
+				this.closeRuns.run();
 			}
 			if (this.refusal == null) {
 				throw ex;
@@ -95,11 +91,6 @@ final class AdvicePassage {
 			this.cached = null;
 			repair.accept(committed);
 		}
-	}
-
-	/** Return the runs that advice may continue by calling the method again. */
-	List<Instant> runs() {
-		return Objects.requireNonNull(this.runs);
 	}
 
 	void refuse(Refusal reason) {

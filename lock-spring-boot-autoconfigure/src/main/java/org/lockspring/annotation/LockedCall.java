@@ -1,7 +1,6 @@
 package org.lockspring.annotation;
 
 import java.lang.reflect.Method;
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -14,16 +13,11 @@ import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
-import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.AdvicePassage.Rest;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.ChainIndex;
 import org.lockspring.internal.DefaultWait;
-import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.PendingAdvice;
-import org.lockspring.internal.RepeatableWork;
-import org.lockspring.internal.delivery.Run;
 
 import org.springframework.aop.ProxyMethodInvocation;
 
@@ -57,13 +51,10 @@ final class LockedCall {
 
 	private final AdvicePassage passage;
 
-	/** {@code null} unless a listener's thread calls a {@code once} method. */
-	private final @Nullable DeliveredOnce delivered;
+	/** {@code null} without {@code once}. */
+	private final @Nullable OnceCall once;
 
 	private volatile @Nullable LockLease lease;
-
-	/** Whether the wait for the tick needs the database that the advice chooses. */
-	private volatile boolean unadmitted;
 
 	/**
 	 * Prepare a call.
@@ -75,7 +66,6 @@ final class LockedCall {
 		this.path = path;
 		this.invocation = invocation;
 		this.start = MethodStart.of(invocation, path);
-		this.passage = new AdvicePassage(beans, method, path);
 		List<PlannedLock> planned = method.locks(invocation.getThis(), invocation.getArguments());
 		List<PlannedLock> locks = (!method.hasTokens() || isOneTransaction()) ? planned
 				: planned.stream().map(PlannedLock::withoutTransaction).toList();
@@ -83,8 +73,9 @@ final class LockedCall {
 		this.outer = advised ? locks.stream().filter((lock) -> !beans.isInTransaction(lock)).toList() : locks;
 		this.inner = advised ? locks.stream().filter(beans::isInTransaction).toList() : List.of();
 		this.advice = (advised && !this.outer.isEmpty()) ? new PendingAdvice() : null;
-		this.delivered = method.isOnce() ? DeliveredOnce.begin(method, planned.get(0).request().key(),
-				invocation.getArguments(), beans.reporter()) : null;
+		this.once = method.isOnce() ? new OnceCall(beans, method, planned.get(0), invocation.getArguments(), this.start)
+				: null;
+		this.passage = new AdvicePassage(beans, method, path, (this.once != null) ? this.once::closeRuns : null);
 		if (path.start() != null && method.hasKeyFromBean()) {
 			new ChangedKeyCheck(method, planned, beans.reporter()).attachTo((ProxyMethodInvocation) invocation);
 		}
@@ -132,11 +123,8 @@ final class LockedCall {
 			if (!this.inner.isEmpty()) {
 				return run(rest);
 			}
-			if (this.unadmitted) {
-				this.beans.once().admit(this.method, this.outer.get(0));
-			}
-			Object result = this.method.isOnce() ? runOnce(this.outer.get(0), Objects.requireNonNull(this.lease), rest)
-					: rest.proceed();
+			Object result = (this.once != null)
+					? this.once.run(Objects.requireNonNull(this.lease), rest, this.passage::refuse) : rest.proceed();
 			this.passage.ended(true);
 			return result;
 		}
@@ -158,7 +146,7 @@ final class LockedCall {
 			return end(this.passage.proceed(this.invocation::proceed), rest);
 		}
 		Section section = new Section(locks, rest, rest != null || this.path.transaction() == null);
-		if (!admit(locks.get(0), section)) {
+		if (this.once != null && !this.once.admit(section.last)) {
 			this.passage.refuse(new Refusal(this.method, false, null));
 			return end(null, rest);
 		}
@@ -201,98 +189,19 @@ final class LockedCall {
 			return result;
 		}
 		if (last != null) {
-			Run earlier = (this.delivered != null && last.isDuplicate()) ? this.delivered.endAsDuplicate() : null;
-			return (earlier != null) ? earlier.result() : last.tellCaller(this.method);
+			return (this.once != null) ? this.once.refused(last) : last.tellCaller(this.method);
 		}
-		if (this.delivered != null) {
-			this.delivered.returned(new Run(result, List.copyOf(this.passage.runs())));
+		if (this.once != null) {
+			this.once.returned(result);
 		}
 		return result;
 	}
 
-	private boolean admit(PlannedLock lock, Section section) {
-		try {
-			return this.beans.once().admit(this.method, lock);
-		}
-		catch (LockUnavailableException ex) {
-			if (section.last) {
-				throw ex;
-			}
-			// There may be no database before the advice has chosen one
-			this.unadmitted = true;
-			return true;
-		}
-	}
-
-	/** Run the method, unless its work has been done in the current period. */
-	private @Nullable Object runOnce(PlannedLock lock, LockLease held, Rest rest) throws Throwable {
-		return this.beans.once().execute(this.method, lock, held, new Work(rest), (run) -> {
-			if (this.delivered != null) {
-				this.delivered.found(run);
-			}
-			// Thrown under the lock, it would roll back a transaction that has the lock
-			boolean fails = lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method);
-			this.passage.refuse(new Refusal(this.method, true, fails ? new WorkAlreadyDoneException(run) : null));
-			return this.method.skipped();
-		});
-	}
-
-	/** Calls the locked method. A lambda inside it would add a frame to stack traces. */
-	private abstract class Callback implements MethodCallback<@Nullable Object, Throwable> {
-
-		@Override
-		public boolean hasSeparateWaitTimes() {
-			return true;
-		}
-
-		@Override
-		public Method method() {
-			return LockedCall.this.method.method();
-		}
-
-		@Override
-		public Class<?> type() {
-			return LockedCall.this.method.type();
-		}
-
-	}
-
-	/** The work that is done once. */
-	private final class Work extends Callback implements DeniableWork, RepeatableWork {
-
-		private final Rest rest;
-
-		Work(Rest rest) {
-			this.rest = rest;
-		}
-
-		@Override
-		@SuppressWarnings("NullAway") // a callback may return null
-		public @Nullable Object doWithLock(LockLease held) throws Throwable {
-			DeliveredOnce call = LockedCall.this.delivered;
-			return (call != null && LockedCall.this.method.isOnceInTransaction()) ? call.run(this.rest)
-					: this.rest.proceed();
-		}
-
-		@Override
-		public boolean isWithdrawn() {
-			return LockedCall.this.delivered != null && LockedCall.this.delivered.isForgotten();
-		}
-
-		@Override
-		public boolean hasStarted() {
-			return LockedCall.this.start.hasStarted();
-		}
-
-		@Override
-		public List<Instant> runs() {
-			return LockedCall.this.passage.runs();
-		}
-
-	}
-
-	/** What runs under the locks of one position. */
-	private final class Section extends Callback implements DefaultWait.Choice {
+	/**
+	 * What runs under the locks of one position. A lambda inside it would add a frame to
+	 * stack traces.
+	 */
+	private final class Section implements MethodCallback<@Nullable Object, Throwable>, DefaultWait.Choice {
 
 		private final List<PlannedLock> locks;
 
@@ -311,6 +220,21 @@ final class LockedCall {
 			this.requests = PlannedLock.requests(locks);
 			this.rest = rest;
 			this.last = last;
+		}
+
+		@Override
+		public boolean hasSeparateWaitTimes() {
+			return true;
+		}
+
+		@Override
+		public Method method() {
+			return LockedCall.this.method.method();
+		}
+
+		@Override
+		public Class<?> type() {
+			return LockedCall.this.method.type();
 		}
 
 		@Override
@@ -342,9 +266,10 @@ final class LockedCall {
 			Runnable end = LockedCall.this.start.watch(this.requests);
 			boolean ended = true;
 			try {
-				Object result = (this.last && LockedCall.this.method.isOnce())
-						? runOnce(this.locks.get(0), held,
-								(this.rest != null) ? this.rest : LockedCall.this.invocation::proceed)
+				Object result = (this.last && LockedCall.this.once != null)
+						? LockedCall.this.once.run(held,
+								(this.rest != null) ? this.rest : LockedCall.this.invocation::proceed,
+								LockedCall.this.passage::refuse)
 						: (this.rest != null) ? this.rest.proceed() : this.last ? LockedCall.this.invocation.proceed()
 								: LockedCall.this.passage.proceed(LockedCall.this.invocation::proceed);
 				if (LockedCall.this.method.completion() != LockedMethod.Completion.FUTURE) {

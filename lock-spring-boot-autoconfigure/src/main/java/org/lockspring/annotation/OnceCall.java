@@ -1,0 +1,198 @@
+package org.lockspring.annotation;
+
+import java.lang.reflect.Method;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
+import org.lockspring.LockRun;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.WorkAlreadyDoneException;
+import org.lockspring.annotation.AdvicePassage.Rest;
+import org.lockspring.core.MethodCallback;
+import org.lockspring.internal.CurrentOnce;
+import org.lockspring.internal.DeniableWork;
+import org.lockspring.internal.RepeatableWork;
+import org.lockspring.internal.delivery.Run;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.once.OnceJob;
+
+/** Applies {@code once} to one call: before its lock, under it, and at its end. */
+final class OnceCall {
+
+	private final LockBeans beans;
+
+	private final LockedMethod method;
+
+	private final PlannedLock lock;
+
+	/** {@code null} if the method is disabled. */
+	private final @Nullable OnceJob job;
+
+	private final MethodStart start;
+
+	/** {@code null} unless a listener's thread calls the method. */
+	private final @Nullable DeliveredOnce delivered;
+
+	/** The starts of the runs that advice may continue by calling the method again. */
+	private final List<Instant> runs = new CopyOnWriteArrayList<>();
+
+	/** Whether the wait for the tick needs the database that the advice chooses. */
+	private volatile boolean unadmitted;
+
+	OnceCall(LockBeans beans, LockedMethod method, PlannedLock lock, @Nullable Object[] arguments, MethodStart start) {
+		this.beans = beans;
+		this.method = method;
+		this.lock = lock;
+		this.job = Objects.requireNonNull(lock.once()).job();
+		this.start = start;
+		this.delivered = DeliveredOnce.begin(method, lock.request().key(), arguments, beans.reporter());
+	}
+
+	/**
+	 * Return whether the call may go on to its lock. One that is a little early waits
+	 * here, where it holds neither the lock nor a connection.
+	 * @param last whether no advice follows that may choose the database
+	 * @throws InvalidLockDefinitionException if the method is disabled, and is not to be
+	 * skipped
+	 */
+	boolean admit(boolean last) {
+		if (this.job == null) {
+			if (this.lock.onBusy() == OnBusy.THROW) {
+				throw this.method.refuse("it has not run, because once = \"-\" disables it",
+						"Give 'once' a period, or skip such calls with onBusy = OnBusy.SKIP");
+			}
+			return false;
+		}
+		try {
+			this.beans.once().runs().awaitTick(this.job);
+		}
+		catch (LockUnavailableException ex) {
+			if (last) {
+				throw ex;
+			}
+			// There may be no database before the advice has chosen one
+			this.unadmitted = true;
+		}
+		return true;
+	}
+
+	/** Run the method, unless its work has been done in the current period. */
+	@SuppressWarnings("NullAway") // it does not see that a callback may return null
+	@Nullable Object run(LockLease lease, Rest rest, Consumer<Refusal> refused) throws Throwable {
+		if (this.unadmitted) {
+			admit(true);
+		}
+		OnceJob enabled = Objects.requireNonNull(this.job);
+		Object outer = CurrentOnce.method();
+		CurrentOnce.set(enabled.repeatFailed() ? this.method : outer);
+		try {
+			Object result = this.beans.once().runs().execute(lease, enabled, new Work(rest), (run) -> {
+				refused.accept(duplicate(run, lease));
+				return this.method.skipped();
+			});
+			if (this.runs.size() > 1) {
+				this.beans.reporter()
+					.suspect(Risk.ONCE_IN_SEVERAL_DATABASES, this.method.toString(),
+							"its advice calls it in several databases. If the work is done in one of them, that ends "
+									+ "the advice, so a failed run in a later one is not repeated",
+							"Loop over the tenants in the caller, and put the tenant into the key");
+			}
+			return result;
+		}
+		catch (WorkAlreadyDoneException inner) {
+			// A duplicate of the method's own work is not thrown
+			this.beans.reporter()
+				.report(Risk.INNER_DUPLICATE, this.method.toString(),
+						"the WorkAlreadyDoneException of an inner call has ended it, so its own work has failed, and its "
+								+ "caller can mistake that for completed work",
+						"Catch the exception around the inner call, and continue or throw an exception of your own");
+			throw new WorkAlreadyDoneException(lease.key(), inner);
+		}
+		finally {
+			CurrentOnce.set(outer);
+		}
+	}
+
+	/** Thrown under the lock, it would roll back a transaction that has the lock. */
+	private Refusal duplicate(LockRun run, LockLease lease) {
+		// A skipped call writes nothing, and must not be reported for an unused token
+		var unused = lease.fencingToken();
+		if (this.delivered != null) {
+			this.delivered.found(run);
+		}
+		return new Refusal(this.method, true, failsAsDuplicate() ? new WorkAlreadyDoneException(run) : null);
+	}
+
+	private boolean failsAsDuplicate() {
+		return this.lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method);
+	}
+
+	/** Make further attempts of this call duplicates of its runs so far. */
+	void closeRuns() {
+		this.runs.clear();
+	}
+
+	/** End a call that has not run the method, and return what its caller gets. */
+	@Nullable Object refused(Refusal refusal) {
+		Run earlier = (this.delivered != null && refusal.isDuplicate()) ? this.delivered.endAsDuplicate() : null;
+		return (earlier != null) ? earlier.result() : refusal.tellCaller(this.method);
+	}
+
+	/** End a call that has not been refused. */
+	void returned(@Nullable Object result) {
+		if (this.delivered != null) {
+			this.delivered.returned(new Run(result, List.copyOf(this.runs)));
+		}
+	}
+
+	/** The work that is done once. A lambda inside it would add a frame to stack traces. */
+	private final class Work implements MethodCallback<@Nullable Object, Throwable>, DeniableWork, RepeatableWork {
+
+		private final Rest rest;
+
+		Work(Rest rest) {
+			this.rest = rest;
+		}
+
+		@Override
+		public Method method() {
+			return OnceCall.this.method.method();
+		}
+
+		@Override
+		public Class<?> type() {
+			return OnceCall.this.method.type();
+		}
+
+		@Override
+		@SuppressWarnings("NullAway") // a callback may return null
+		public @Nullable Object doWithLock(LockLease held) throws Throwable {
+			DeliveredOnce call = OnceCall.this.delivered;
+			return (call != null && OnceCall.this.method.isOnceInTransaction()) ? call.run(this.rest)
+					: this.rest.proceed();
+		}
+
+		@Override
+		public boolean isWithdrawn() {
+			return OnceCall.this.delivered != null && OnceCall.this.delivered.isForgotten();
+		}
+
+		@Override
+		public boolean hasStarted() {
+			return OnceCall.this.start.hasStarted();
+		}
+
+		@Override
+		public List<Instant> runs() {
+			return OnceCall.this.runs;
+		}
+
+	}
+
+}
