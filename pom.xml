@@ -72,6 +72,7 @@
 		<mongo-java-server.version>1.47.0</mongo-java-server.version>
 		<nullaway.version>0.14.3</nullaway.version>
 		<properties-plugin.version>1.2.1</properties-plugin.version>
+		<resilience4j.version>2.3.0</resilience4j.version>
 		<shedlock.version>7.10.1</shedlock.version>
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
 		<spring-modulith.version>2.1.1</spring-modulith.version>
@@ -157,6 +158,11 @@
 				<groupId>net.javacrumbs.shedlock</groupId>
 				<artifactId>shedlock-spring</artifactId>
 				<version>${shedlock.version}</version>
+			</dependency>
+			<dependency>
+				<groupId>io.github.resilience4j</groupId>
+				<artifactId>resilience4j-spring6</artifactId>
+				<version>${resilience4j.version}</version>
 			</dependency>
 			<dependency>
 				<groupId>org.springframework.retry</groupId>

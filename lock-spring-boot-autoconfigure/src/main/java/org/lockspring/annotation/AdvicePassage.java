@@ -1,5 +1,7 @@
 package org.lockspring.annotation;
 
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 import org.aopalliance.intercept.MethodInvocation;
@@ -26,8 +28,8 @@ final class AdvicePassage {
 	/** Whether the method has returned to the advice. */
 	private volatile boolean returned;
 
-	/** Why the latest attempt has not run the method. */
-	private volatile @Nullable Refusal refusal;
+	/** The advice that has started and not ended, the innermost last. */
+	private final List<Running> running;
 
 	/** Repairs a cache that has seen the result before the commit. */
 	private volatile @Nullable Consumer<Boolean> cached;
@@ -37,16 +39,27 @@ final class AdvicePassage {
 		this.method = method;
 		this.path = path;
 		this.closeRuns = closeRuns;
+		this.running = path.outside().isEmpty() ? List.of() : new CopyOnWriteArrayList<>();
 	}
 
 	/** Continue at a position, and return to the advice in front of it. */
 	@Nullable Object pass(Position here, MethodInvocation invocation, Rest rest) throws Throwable {
 		Step outside = CallPath.before(here, this.path.outside());
 		if (outside != null) {
-			Object result = proceed(rest);
-			this.returned = true;
-			Refusal last = this.refusal;
-			return (last != null) ? last.tell(outside.role(), this.method) : result;
+			AdviceAttempts attempts = attemptsOf(outside);
+			Object result;
+			try {
+				result = proceed(here, rest);
+			}
+			catch (Throwable ex) {
+				attempts.failed(ex);
+				if (this.returned && this.closeRuns != null) {
+					// A retry must not repeat work that has succeeded
+					this.closeRuns.run();
+				}
+				throw ex;
+			}
+			return tell(attempts, result);
 		}
 		Object result = rest.proceed();
 		Step inside = CallPath.before(here, this.path.inside());
@@ -56,21 +69,45 @@ final class AdvicePassage {
 		return result;
 	}
 
-	/** Continue, and discard whatever the advice makes of a {@link Refusal}. */
-	@Nullable Object proceed(Rest rest) throws Throwable {
-		this.refusal = null;
-		try {
+	/** Find the advice that proceeds. It may do so on other threads, or after its end. */
+	private AdviceAttempts attemptsOf(Step step) {
+		Running own = null;
+		Running other = null;
+		for (Running each : this.running) {
+			own = each.thread().equals(Thread.currentThread()) ? each : own;
+			other = each.step().behind().equals(step.behind()) ? each : other;
+		}
+		return (own != null) ? own.attempts() : (other != null) ? other.attempts() : new AdviceAttempts(step.role());
+	}
+
+	private @Nullable Object tell(AdviceAttempts attempts, @Nullable Object result) {
+		if (!(result instanceof Refusal refusal)) {
+			this.returned = true;
+			attempts.returned();
+			return result;
+		}
+		if (attempts.refused(refusal, () -> this.beans.once().mayChooseDatabase(this.method, refusal))) {
+			return this.method.skipped();
+		}
+		throw refusal.reason();
+	}
+
+	/** Run what follows a position, and return its result or a {@link Refusal}. */
+	@Nullable Object proceed(@Nullable Position here, Rest rest) throws Throwable {
+		Step next = this.path.after(here);
+		if (next == null) {
 			return rest.proceed();
 		}
+		Running advice = new Running(next, Thread.currentThread(), new AdviceAttempts(next.role()));
+		this.running.add(advice);
+		try {
+			return advice.attempts().end(rest.proceed());
+		}
 		catch (Throwable ex) {
-			if (this.returned && this.closeRuns != null) {
-				// A retry must not repeat work that has succeeded
-				this.closeRuns.run();
-			}
-			if (this.refusal == null) {
-				throw ex;
-			}
-			return null;
+			return advice.attempts().endWith(ex);
+		}
+		finally {
+			this.running.remove(advice);
 		}
 	}
 
@@ -93,17 +130,13 @@ final class AdvicePassage {
 		}
 	}
 
-	void refuse(Refusal reason) {
-		this.refusal = reason;
-	}
-
-	@Nullable Refusal refusal() {
-		return this.refusal;
-	}
-
 	/** A retry has the last word on a busy lock, as it has outside of the lock. */
 	boolean isRetried() {
 		return this.path.outside().stream().anyMatch((step) -> step.role() == AdviceRole.RETRY);
+	}
+
+	private record Running(Step step, Thread thread, AdviceAttempts attempts) {
+
 	}
 
 	/** The advice that follows a position, and the method. */

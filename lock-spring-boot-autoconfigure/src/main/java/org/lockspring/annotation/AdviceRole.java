@@ -9,6 +9,7 @@ import org.springframework.aop.Advisor;
 import org.springframework.aop.AfterAdvice;
 import org.springframework.aop.BeforeAdvice;
 import org.springframework.aop.ThrowsAdvice;
+import org.springframework.aop.aspectj.AbstractAspectJAdvice;
 import org.springframework.aop.aspectj.AspectJAopUtils;
 import org.springframework.aop.aspectj.AspectJPrecedenceInformation;
 import org.springframework.cache.interceptor.CacheInterceptor;
@@ -32,6 +33,9 @@ enum AdviceRole {
 	RESULT_VALIDATION,
 
 	RETRY,
+
+	/** Micrometer and Resilience4j, which would count a skipped call's exception. */
+	MONITORING,
 
 	/** Begins the transaction that the method declares. */
 	TRANSACTION,
@@ -64,12 +68,24 @@ enum AdviceRole {
 			return (method.isAnnotatedWith("jakarta.validation.Constraint")
 					|| method.isAnnotatedWith("jakarta.validation.Valid")) ? RESULT_VALIDATION : ARGUMENT_VALIDATION;
 		}
+		if (isMonitoring(advice, name)) {
+			return MONITORING;
+		}
 		if (advice instanceof AfterAdvice && !(advice instanceof BeforeAdvice)) {
 			boolean onFailure = advice instanceof ThrowsAdvice
 					|| name.equals("org.springframework.aop.aspectj.AspectJAfterThrowingAdvice");
 			return (onFailure && !hasBeforeAdvice(advisor, all)) ? AFTER_FAILURE : AFTER;
 		}
 		return LockAdvisors.isTransactional(advice) ? TRANSACTION : LockAdvisors.isRetrying(advice) ? RETRY : OTHER;
+	}
+
+	private static boolean isMonitoring(Advice advice, String name) {
+		// That class cannot be loaded without AspectJ
+		if (!name.equals("org.springframework.aop.aspectj.AspectJAroundAdvice")) {
+			return false;
+		}
+		String aspect = ((AbstractAspectJAdvice) advice).getAspectJAdviceMethod().getDeclaringClass().getName();
+		return aspect.startsWith("io.micrometer.") || aspect.startsWith("io.github.resilience4j.");
 	}
 
 	private static boolean hasBeforeAdvice(Advisor advisor, List<Advisor> all) {
@@ -87,7 +103,17 @@ enum AdviceRole {
 
 	/** Return whether it may choose the database, or repeat the transaction. */
 	boolean precedesTransaction() {
-		return this == OTHER || this == DELIVERY || this == RETRY;
+		return this == OTHER || this == DELIVERY || this == RETRY || this == MONITORING;
+	}
+
+	/** Return whether it also denies, answers or acknowledges a duplicate. */
+	boolean handlesDuplicates() {
+		return this == AUTHORIZATION || this == CACHING || this == DELIVERY;
+	}
+
+	/** Return whether it would take a duplicate for a run or for a failure. */
+	boolean mistakesDuplicates() {
+		return this == OTHER || this == AFTER || this == MONITORING;
 	}
 
 	/** Return whether it rejects or stores the result, which the commit must wait for. */

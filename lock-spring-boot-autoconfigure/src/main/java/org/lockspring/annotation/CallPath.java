@@ -2,6 +2,7 @@ package org.lockspring.annotation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -98,6 +99,32 @@ record CallPath(@Nullable Position lock, @Nullable Position subscription, @Nulla
 	boolean uses(Position position) {
 		return Stream.of(this.lock, this.subscription, this.transaction, this.start).anyMatch(position::equals)
 				|| before(position, this.outside) != null || before(position, this.inside) != null;
+	}
+
+	/** Return the advice outside of the transaction that starts at a position. */
+	@Nullable Step after(@Nullable Position position) {
+		int next = this.outside.size();
+		while (next > 0 && !this.outside.get(next - 1).behind().equals(position)) {
+			next--;
+		}
+		return (next < this.outside.size()) ? this.outside.get(next) : null;
+	}
+
+	/**
+	 * Return whether to look for a duplicate at a position, to spare later advice. It is
+	 * the first one behind all advice that must see a duplicate.
+	 */
+	boolean findsDuplicateAt(@Nullable Position position) {
+		Position first = this.lock;
+		boolean spares = false;
+		for (Step step : this.outside) {
+			if (step.role().handlesDuplicates()) {
+				first = step.behind();
+				spares = false;
+			}
+			spares |= step.role().mistakesDuplicates();
+		}
+		return spares && Objects.equals(first, position);
 	}
 
 	/** Return the step that a position follows, if it is one of these. */

@@ -98,8 +98,16 @@ final class LockedCall {
 		if (!(invocation.getUserAttribute(ATTRIBUTE) instanceof LockedCall call)) {
 			return proceed(here, path, invocation);
 		}
-		return call.passage.pass(here, invocation,
-				() -> here.equals(path.transaction()) ? call.begin(here, invocation) : proceed(here, path, invocation));
+		return call.passage.pass(here, invocation, () -> {
+			Refusal early = call.refuseEarly(here);
+			return (early != null) ? early
+					: here.equals(path.transaction()) ? call.begin(here, invocation) : proceed(here, path, invocation);
+		});
+	}
+
+	private @Nullable Refusal refuseEarly(@Nullable Position here) {
+		return (this.once != null && this.path.transaction() != null && this.path.findsDuplicateAt(here))
+				? this.once.refuseEarly(this.outer.isEmpty() ? null : this.lease) : null;
 	}
 
 	private static @Nullable Object proceed(Position here, CallPath path, ProxyMethodInvocation invocation)
@@ -123,8 +131,8 @@ final class LockedCall {
 			if (!this.inner.isEmpty()) {
 				return run(rest);
 			}
-			Object result = (this.once != null)
-					? this.once.run(Objects.requireNonNull(this.lease), rest, this.passage::refuse) : rest.proceed();
+			Object result = (this.once != null) ? this.once.run(Objects.requireNonNull(this.lease), rest)
+					: rest.proceed();
 			this.passage.ended(true);
 			return result;
 		}
@@ -143,12 +151,13 @@ final class LockedCall {
 	@Nullable Object run(@Nullable Rest rest) throws Throwable {
 		List<PlannedLock> locks = (rest != null) ? this.inner : this.outer;
 		if (locks.isEmpty()) {
-			return end(this.passage.proceed(this.invocation::proceed), rest);
+			Refusal early = refuseEarly(this.path.lock());
+			return end((early != null) ? early : this.passage.proceed(this.path.lock(), this.invocation::proceed),
+					rest);
 		}
 		Section section = new Section(locks, rest, rest != null || this.path.transaction() == null);
 		if (this.once != null && !this.once.admit(section.last)) {
-			this.passage.refuse(new Refusal(this.method, false, null));
-			return end(null, rest);
+			return end(this.once.disabled(), rest);
 		}
 		MethodCallback<?, Throwable> work = RetryInterceptor.attempt(this.method, section.requests, section);
 		Object result = null;
@@ -162,7 +171,7 @@ final class LockedCall {
 		}
 		catch (LockOutcomeUnknownException ex) {
 			// A refused call has done nothing
-			if (this.passage.refusal() == null) {
+			if (section.refusal == null) {
 				throw ex;
 			}
 		}
@@ -173,23 +182,22 @@ final class LockedCall {
 			if (section.begun || (!skips && (rest == null || this.passage.isRetried()))) {
 				throw ex;
 			}
-			this.passage.refuse(new Refusal(this.method, false, skips ? null : ex));
+			section.refusal = new Refusal(ex, skips);
 		}
 		finally {
 			section.acquired();
 			this.passage.ended(false);
 		}
-		return end(result, rest);
+		return end((section.refusal != null) ? section.refusal : result, rest);
 	}
 
 	/** At the lock's position, replace the result of a refused call. */
 	private @Nullable Object end(@Nullable Object result, @Nullable Rest rest) {
-		Refusal last = this.passage.refusal();
 		if (rest != null) {
 			return result;
 		}
-		if (last != null) {
-			return (this.once != null) ? this.once.refused(last) : last.tellCaller(this.method);
+		if (result instanceof Refusal refusal) {
+			return (this.once != null) ? this.once.refused(refusal) : refusal.tellCaller(this.method);
 		}
 		if (this.once != null) {
 			this.once.returned(result);
@@ -214,6 +222,8 @@ final class LockedCall {
 		private final boolean last;
 
 		private volatile boolean begun;
+
+		private volatile @Nullable Refusal refusal;
 
 		Section(List<PlannedLock> locks, @Nullable Rest rest, boolean last) {
 			this.locks = locks;
@@ -266,12 +276,24 @@ final class LockedCall {
 			Runnable end = LockedCall.this.start.watch(this.requests);
 			boolean ended = true;
 			try {
-				Object result = (this.last && LockedCall.this.once != null)
-						? LockedCall.this.once.run(held,
-								(this.rest != null) ? this.rest : LockedCall.this.invocation::proceed,
-								LockedCall.this.passage::refuse)
-						: (this.rest != null) ? this.rest.proceed() : this.last ? LockedCall.this.invocation.proceed()
-								: LockedCall.this.passage.proceed(LockedCall.this.invocation::proceed);
+				Object result;
+				if (!this.last) {
+					Position here = LockedCall.this.path.lock();
+					Refusal early = refuseEarly(here);
+					result = (early != null) ? early
+							: LockedCall.this.passage.proceed(here, LockedCall.this.invocation::proceed);
+				}
+				else if (LockedCall.this.once != null) {
+					result = LockedCall.this.once.run(held,
+							(this.rest != null) ? this.rest : LockedCall.this.invocation::proceed);
+				}
+				else {
+					result = (this.rest != null) ? this.rest.proceed() : LockedCall.this.invocation.proceed();
+				}
+				if (result instanceof Refusal refused) {
+					this.refusal = refused;
+					result = LockedCall.this.method.skipped();
+				}
 				if (LockedCall.this.method.completion() != LockedMethod.Completion.FUTURE) {
 					return result;
 				}
@@ -281,8 +303,8 @@ final class LockedCall {
 				return ended ? stage : stage.whenComplete((value, failure) -> end.run());
 			}
 			finally {
-				Refusal refusal = LockedCall.this.passage.refusal();
-				if (ended && (refusal == null || !refusal.isDuplicate())) {
+				Refusal refused = this.refusal;
+				if (ended && (refused == null || !refused.isDuplicate())) {
 					end.run();
 				}
 			}

@@ -5,10 +5,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockException;
 import org.lockspring.LockLease;
 import org.lockspring.LockRun;
 import org.lockspring.LockUnavailableException;
@@ -19,6 +19,7 @@ import org.lockspring.internal.CurrentOnce;
 import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.RepeatableWork;
 import org.lockspring.internal.delivery.Run;
+import org.lockspring.internal.jdbc.RunDatabase;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.once.OnceJob;
 
@@ -45,6 +46,9 @@ final class OnceCall {
 	/** Whether the wait for the tick needs the database that the advice chooses. */
 	private volatile boolean unadmitted;
 
+	/** Whether the call has waited for the tick ahead of its advice. */
+	private volatile boolean admitted;
+
 	OnceCall(LockBeans beans, LockedMethod method, PlannedLock lock, @Nullable Object[] arguments, MethodStart start) {
 		this.beans = beans;
 		this.method = method;
@@ -70,7 +74,9 @@ final class OnceCall {
 			return false;
 		}
 		try {
-			this.beans.once().runs().awaitTick(this.job);
+			if (!this.admitted) {
+				this.beans.once().runs().awaitTick(this.job);
+			}
 		}
 		catch (LockUnavailableException ex) {
 			if (last) {
@@ -82,9 +88,52 @@ final class OnceCall {
 		return true;
 	}
 
-	/** Run the method, unless its work has been done in the current period. */
+	/** Return the refusal of a call that is not admitted. */
+	Refusal disabled() {
+		return new Refusal(new IllegalStateException(this.method + " is skipped, because once = \"-\" disables it"),
+				true);
+	}
+
+	/**
+	 * Look for a duplicate before advice starts, unless that may choose the database. It
+	 * is only a shortcut: {@link #run} decides about every call that passes.
+	 * @param lease {@code null} if the lock follows the advice
+	 */
+	@Nullable Refusal refuseEarly(@Nullable LockLease lease) {
+		if (this.job == null) {
+			return (this.lock.onBusy() == OnBusy.SKIP) ? disabled() : null;
+		}
+		OnceCalls calls = this.beans.once();
+		RunDatabase database = calls.onlyDatabase(this.method);
+		if (database == null || this.unadmitted || !this.runs.isEmpty()) {
+			return null;
+		}
+		boolean joins = database.isInTransaction();
+		if (joins && !this.job.repeatFailed()) {
+			return null; // a mistake, which the run reports
+		}
+		try {
+			if (lease == null) {
+				admit(true);
+				this.admitted = true;
+			}
+			LockRun run = calls.runs().findDone(this.lock.request().key(), this.job);
+			return (run != null && !database.mayHaveSeveralTables()) ? duplicate(run, lease) : null;
+		}
+		catch (RuntimeException ex) {
+			if (joins) {
+				// The database may have rolled the caller's transaction back
+				throw (ex instanceof LockException) ? ex : new LockUnavailableException(
+						"The database cannot tell whether the work is done: " + ex.getMessage(), ex, true);
+			}
+			// The run meets the failure again, where a retry or a circuit breaker sees it
+			return null;
+		}
+	}
+
+	/** Run the method, or return a {@link Refusal} if the period's work is done. */
 	@SuppressWarnings("NullAway") // it does not see that a callback may return null
-	@Nullable Object run(LockLease lease, Rest rest, Consumer<Refusal> refused) throws Throwable {
+	@Nullable Object run(LockLease lease, Rest rest) throws Throwable {
 		if (this.unadmitted) {
 			admit(true);
 		}
@@ -92,16 +141,15 @@ final class OnceCall {
 		Object outer = CurrentOnce.method();
 		CurrentOnce.set(enabled.repeatFailed() ? this.method : outer);
 		try {
-			Object result = this.beans.once().runs().execute(lease, enabled, new Work(rest), (run) -> {
-				refused.accept(duplicate(run, lease));
-				return this.method.skipped();
-			});
-			if (this.runs.size() > 1) {
+			Object result = this.beans.once()
+				.runs()
+				.execute(lease, enabled, new Work(rest), (run) -> duplicate(run, lease));
+			if (this.runs.size() > 1 && failsAsDuplicate()) {
 				this.beans.reporter()
 					.suspect(Risk.ONCE_IN_SEVERAL_DATABASES, this.method.toString(),
 							"its advice calls it in several databases. If the work is done in one of them, that ends "
 									+ "the advice, so a failed run in a later one is not repeated",
-							"Loop over the tenants in the caller, and put the tenant into the key");
+							"Set onBusy = OnBusy.SKIP. Or loop over the tenants in the caller, and put the tenant into the key");
 			}
 			return result;
 		}
@@ -120,13 +168,15 @@ final class OnceCall {
 	}
 
 	/** Thrown under the lock, it would roll back a transaction that has the lock. */
-	private Refusal duplicate(LockRun run, LockLease lease) {
-		// A skipped call writes nothing, and must not be reported for an unused token
-		var unused = lease.fencingToken();
+	private Refusal duplicate(LockRun run, @Nullable LockLease lease) {
+		if (lease != null) {
+			// A skipped call writes nothing, and must not be reported for an unused token
+			var unused = lease.fencingToken();
+		}
 		if (this.delivered != null) {
 			this.delivered.found(run);
 		}
-		return new Refusal(this.method, true, failsAsDuplicate() ? new WorkAlreadyDoneException(run) : null);
+		return new Refusal(new WorkAlreadyDoneException(run), !failsAsDuplicate());
 	}
 
 	private boolean failsAsDuplicate() {
@@ -151,7 +201,9 @@ final class OnceCall {
 		}
 	}
 
-	/** The work that is done once. A lambda inside it would add a frame to stack traces. */
+	/**
+	 * The work that is done once. A lambda inside it would add a frame to stack traces.
+	 */
 	private final class Work implements MethodCallback<@Nullable Object, Throwable>, DeniableWork, RepeatableWork {
 
 		private final Rest rest;

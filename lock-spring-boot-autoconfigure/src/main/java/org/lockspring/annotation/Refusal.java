@@ -1,53 +1,35 @@
 package org.lockspring.annotation;
 
+import java.util.Objects;
+import java.util.stream.Stream;
+
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockNotAcquiredException;
+import org.lockspring.WorkAlreadyDoneException;
 
 /**
- * Why a method has not run: its lock was busy, or its work was done. If that turns out
- * behind some advice, this unwinds the advice. It is no exception, because advice would
- * handle that as a failure of the method.
+ * Why a call has not run its method. Inside the library, it is returned in place of the
+ * result. Advice and callers get the skipped result or the reason instead.
+ *
+ * @param skips whether the caller gets no exception
  */
-final class Refusal extends Error {
-
-	private final @Nullable RuntimeException failure;
-
-	private final boolean duplicate;
-
-	/**
-	 * Create a refusal.
-	 * @param failure what the caller receives; {@code null} if the call is skipped
-	 */
-	Refusal(LockedMethod method, boolean duplicate, @Nullable RuntimeException failure) {
-		super("%s has not run, because %s. This only ends its advice, and does not reach the caller".formatted(method,
-				duplicate ? "its work is done" : "its lock is busy"), null, false, false);
-		this.failure = failure;
-		this.duplicate = duplicate;
-	}
-
-	/** End the call for a piece of advice, so that it does not take it for a run. */
-	@Nullable Object tell(AdviceRole advice, LockedMethod method) {
-		if (this.failure instanceof LockNotAcquiredException busy) {
-			throw busy; // another attempt may succeed
-		}
-		// These do nothing for a result, or acknowledge the duplicate
-		if (advice == AdviceRole.AFTER_FAILURE || advice == AdviceRole.RETRY
-				|| (advice == AdviceRole.DELIVERY && this.duplicate && this.failure == null)) {
-			return method.skipped();
-		}
-		throw this;
-	}
+record Refusal(RuntimeException reason, boolean skips) {
 
 	/** End the call for its caller. */
 	@Nullable Object tellCaller(LockedMethod method) {
-		if (this.failure != null) {
-			throw this.failure;
+		if (!this.skips) {
+			throw this.reason;
 		}
 		return method.skipped();
 	}
 
 	boolean isDuplicate() {
-		return this.duplicate;
+		return this.reason instanceof WorkAlreadyDoneException;
+	}
+
+	/** Return whether an exception is the reason, or wraps it. */
+	boolean caused(Throwable failure) {
+		// Causes may form a cycle
+		return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(100).anyMatch(this.reason::equals);
 	}
 
 }

@@ -123,6 +123,10 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		return attribute(call, false).isDeclaredNew();
 	}
 
+	@Nullable TransactionManager manager(Call call) {
+		return determineTransactionManager(attribute(call, false), call.type());
+	}
+
 	private Optional<Boolean> joins(Call call) {
 		return this.joining.obtain().flatMap((methods) -> methods.joins(call.type()));
 	}

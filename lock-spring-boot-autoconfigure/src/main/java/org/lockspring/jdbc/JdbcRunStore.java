@@ -25,6 +25,7 @@ import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.DeniableWork;
+import org.lockspring.internal.jdbc.RunDatabase;
 import org.lockspring.internal.transaction.OwnCallback;
 import org.lockspring.internal.transaction.TransactionConflictException;
 import org.lockspring.jdbc.NotLockedException.Kind;
@@ -53,7 +54,7 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * @since 0.1.0
  */
-public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastructureBean {
+public final class JdbcRunStore implements RunStore, RunDatabase.Source, AutoCloseable, AopInfrastructureBean {
 
 	private final DataSource dataSource;
 
@@ -69,6 +70,8 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 	private final Housekeeping housekeeping;
 
 	private final RunOutcomes outcomes;
+
+	private final RunDatabase runDatabase;
 
 	/**
 	 * Old rows are found by the text of their end, which an offset shifts by up to half a
@@ -115,6 +118,13 @@ public final class JdbcRunStore implements RunStore, AutoCloseable, AopInfrastru
 		this.housekeeping = new Housekeeping(() -> deleteOld(retention));
 		this.outcomes = new RunOutcomes(dataSource, this.autoCommit, this.housekeeping::execute,
 				this.transactions::returnConnections);
+		this.runDatabase = new JdbcRunDatabase(dataSource, this.transactions, this.table::obtain);
+	}
+
+	/** For the library only. */
+	@Override
+	public RunDatabase runDatabase() {
+		return this.runDatabase;
 	}
 
 	@Override

@@ -162,6 +162,17 @@ record RunTable(JdbcSession session) {
 		return run(row);
 	}
 
+	/** Return the run that keeps others out of a period. Locks nothing. */
+	@Nullable LockRun find(String name, String period) {
+		return this.session
+			.query(SELECT + "name = :name AND period = :period AND outcome <> :empty",
+					Map.of("name", new SqlKey(name), "period", period))
+			.stream()
+			.map(RunTable::run)
+			.findFirst()
+			.orElse(null);
+	}
+
 	void end(LockRun run) {
 		this.session.update(END, row(run, "before", Outcome.STARTED.name()));
 	}

@@ -28,6 +28,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.DeniableWork;
 import org.lockspring.internal.RepeatableWork;
+import org.lockspring.internal.jdbc.RunDatabase;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -37,7 +38,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * @since 0.1.0
  */
-public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
+public final class LockRuns implements RunDatabase.Lookup<OnceJob>, AutoCloseable, AopInfrastructureBean {
 
 	private final RunStore store;
 
@@ -232,17 +233,40 @@ public final class LockRuns implements AutoCloseable, AopInfrastructureBean {
 			return job.repeatFailed() ? this.store.execute(call, run, work, skipped)
 					: executeAdded(run, this.store.add(run), work, skipped);
 		}
-		RivalSearch rival = this.history.preventing(job, period);
 		boolean suspends = job.repeatFailed() && this.store.suspendsCaller(call);
 		// Most calls of a polled job end here, without a transaction
-		LockRun settled = Optional.ofNullable(suspends ? null : rival.in(this.store, name))
-			.orElseGet(() -> beforeFirstTick(name, job, period, suspends));
+		LockRun settled = settled(name, job, period, suspends);
 		if (settled != null) {
 			return skipped.apply(settled);
 		}
+		RivalSearch rival = this.history.preventing(job, period);
 		StoredRun run = period.run(name, Outcome.STARTED, this.instance, now);
 		return job.repeatFailed() ? this.store.execute(call, run, rival, work, skipped)
 				: executeAdded(run.run(), this.store.add(run, rival), work, skipped);
+	}
+
+	/** For the library only. */
+	@Override
+	public @Nullable RunDatabase runDatabase() {
+		return (this.store instanceof RunDatabase.Source source) ? source.runDatabase() : null;
+	}
+
+	/** For the library only. */
+	@Override
+	public @Nullable LockRun findDone(String key, OnceJob job) {
+		RunDatabase database = runDatabase();
+		if (database == null || !database.canRead()) {
+			return null;
+		}
+		String name = this.names.of(key);
+		LockRun run = job.periods().isPeriodic() ? settled(name, job, job.periods().containing(this.store.now()), false)
+				: database.find(name, RunPeriods.FOREVER);
+		return (run != null) ? withKey(run) : null;
+	}
+
+	private @Nullable LockRun settled(String name, OnceJob job, RunPeriod period, boolean suspends) {
+		LockRun rival = suspends ? null : this.history.preventing(job, period).in(this.store, name);
+		return (rival != null) ? rival : beforeFirstTick(name, job, period, suspends);
 	}
 
 	/** Return a substitute for a run if a new job leaves a period out. */

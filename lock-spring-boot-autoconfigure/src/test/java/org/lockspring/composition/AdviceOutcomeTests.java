@@ -207,7 +207,7 @@ class AdviceOutcomeTests {
 	}
 
 	@Test
-	void adviceThatLoopsOverDatabasesRepeatsOnlyItsOwnRunAndIsReported() {
+	void adviceThatLoopsOverDatabasesRepeatsOnlyItsOwnRun() {
 		DataSource north = ThreadDataSources.database("lock", "fence", "run");
 		withTenant(north, "memory", Rounds.class, EachTenant.class, StoppedClock.class).run((context) -> {
 			Rounds rounds = context.getBean(Rounds.class);
@@ -216,9 +216,8 @@ class AdviceOutcomeTests {
 			context.getBean(StoppedClock.class).tick();
 			rounds.run("first", List.of("south", "north"));
 			assertThat(balance(north)).as("the run of an earlier call").isEqualTo(102);
-			assertThat(Wallets.reports(context)).isEmpty();
 			rounds.run("second", List.of("south", "north"));
-			assertThat(Wallets.reports(context)).singleElement().asString().contains("Rounds#run", "several databases");
+			assertThat(Wallets.reports(context)).isEmpty();
 		});
 	}
 

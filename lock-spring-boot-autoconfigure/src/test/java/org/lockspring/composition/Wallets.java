@@ -30,17 +30,18 @@ class Wallets {
 
 	static final String KEY = "wallet";
 
+	static final AutoConfigurations CONFIGURATION = AutoConfigurations.of(AopAutoConfiguration.class,
+			PropertyPlaceholderAutoConfiguration.class, DataSourceAutoConfiguration.class,
+			DataSourceTransactionManagerAutoConfiguration.class, JdbcTemplateAutoConfiguration.class,
+			TransactionAutoConfiguration.class, LocalLockAutoConfiguration.class, LockAutoConfiguration.class,
+			LockAnnotationAutoConfiguration.class, LockFencingAutoConfiguration.class);
+
 	@Autowired
 	private JdbcTemplate jdbc;
 
 	/** Return an application with a backend for CORRECTNESS, and with further beans. */
 	static ApplicationContextRunner application(String backend, Class<?>... beans) {
-		return new ApplicationContextRunner()
-			.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class,
-					PropertyPlaceholderAutoConfiguration.class, DataSourceAutoConfiguration.class,
-					DataSourceTransactionManagerAutoConfiguration.class, JdbcTemplateAutoConfiguration.class,
-					TransactionAutoConfiguration.class, LocalLockAutoConfiguration.class, LockAutoConfiguration.class,
-					LockAnnotationAutoConfiguration.class, LockFencingAutoConfiguration.class))
+		return new ApplicationContextRunner().withConfiguration(CONFIGURATION)
 			.withPropertyValues(LongTtl.PROPERTY, "spring.datasource.generate-unique-name=true",
 					"lock.efficiency.backend=memory", "lock.correctness.backend=" + backend)
 			.withUserConfiguration(Wallets.class)

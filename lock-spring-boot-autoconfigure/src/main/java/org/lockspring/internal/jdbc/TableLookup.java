@@ -18,8 +18,7 @@ public final class TableLookup {
 	 */
 	public static boolean exists(Connection connection, String table) throws SQLException {
 		DatabaseMetaData database = connection.getMetaData();
-		String stored = database.storesUpperCaseIdentifiers() ? table.toUpperCase(Locale.ROOT)
-				: database.storesLowerCaseIdentifiers() ? table.toLowerCase(Locale.ROOT) : table;
+		String stored = stored(database, table);
 		int dot = stored.indexOf('.');
 		String catalog = connection.getCatalog();
 		String schema = (dot < 0) ? connection.getSchema() : stored.substring(0, dot);
@@ -37,6 +36,26 @@ public final class TableLookup {
 			}
 			return false;
 		}
+	}
+
+	/** Return whether a name stands for different tables in different schemas. */
+	public static boolean isAmbiguous(Connection connection, String table) throws SQLException {
+		if (table.contains(".")) {
+			return false;
+		}
+		DatabaseMetaData database = connection.getMetaData();
+		try (ResultSet found = database.getTables(null, null, stored(database, table), null)) {
+			int tables = 0;
+			while (tables < 2 && found.next()) {
+				tables += table.equalsIgnoreCase(found.getString("TABLE_NAME")) ? 1 : 0;
+			}
+			return tables > 1;
+		}
+	}
+
+	private static String stored(DatabaseMetaData database, String table) throws SQLException {
+		return database.storesUpperCaseIdentifiers() ? table.toUpperCase(Locale.ROOT)
+				: database.storesLowerCaseIdentifiers() ? table.toLowerCase(Locale.ROOT) : table;
 	}
 
 }
