@@ -139,12 +139,4 @@ final class AdvicePassage {
 
 	}
 
-	/** The advice that follows a position, and the method. */
-	@FunctionalInterface
-	interface Rest {
-
-		@Nullable Object proceed() throws Throwable;
-
-	}
-
 }

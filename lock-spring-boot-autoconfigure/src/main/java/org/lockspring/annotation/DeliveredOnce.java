@@ -1,6 +1,9 @@
 package org.lockspring.annotation;
 
+import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
@@ -11,7 +14,7 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 /** Ties one call of a {@code once} method to the message that its thread handles. */
-final class DeliveredOnce {
+final class DeliveredOnce implements CallSource.Once {
 
 	private final LockedMethod method;
 
@@ -51,8 +54,8 @@ final class DeliveredOnce {
 		return new DeliveredOnce(method, key, delivery, reporter);
 	}
 
-	/** Run the method, in the transaction of its completion record. */
-	@Nullable Object run(AdvicePassage.Rest rest) throws Throwable {
+	@Override
+	public @Nullable Object run(Rest rest) throws Throwable {
 		this.call.starting();
 		ManualSettlements.Attempt running = this.settlements.begin();
 		this.attempt = null;
@@ -82,30 +85,28 @@ final class DeliveredOnce {
 				"To roll them back, throw an exception");
 	}
 
-	/** Return whether the run commits without a completion record. */
-	boolean isForgotten() {
+	@Override
+	public boolean isForgotten() {
 		return this.forgotten;
 	}
 
-	/** Note that the method has run, and that its own transaction has ended. */
-	void returned(Run run) {
-		this.call.returned(run);
+	@Override
+	public void returned(@Nullable Object result, List<Instant> starts) {
+		this.call.returned(new Run(result, starts));
 		if (this.attempt != null) {
 			this.attempt.release();
 		}
 	}
 
-	/** Note the completion record that keeps the method from running. */
-	void found(LockRun run) {
+	@Override
+	public void found(LockRun run) {
 		this.found = run;
 	}
 
-	/**
-	 * End a call whose work was done before.
-	 * @return the run whose result the caller gets; {@code null} for a real duplicate
-	 */
-	@Nullable Run endAsDuplicate() {
-		return this.call.foundDone(Objects.requireNonNull(this.found));
+	@Override
+	public @Nullable Object endAsDuplicate(Supplier<@Nullable Object> ordinary) {
+		Run earlier = this.call.foundDone(Objects.requireNonNull(this.found));
+		return (earlier != null) ? earlier.result() : ordinary.get();
 	}
 
 }

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.framework.Advised;
@@ -89,7 +90,8 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		super.setBeanFactory(beanFactory);
 		followProxySettings(beanFactory);
 		ConfigurableBeanFactory beans = (ConfigurableBeanFactory) beanFactory;
-		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans));
+		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans),
+				new ListenerCalls(Reporter.of(beans)));
 		if (this.mode == AdviceMode.ASPECTJ) {
 			DistributedLockAspect.connect(this.interceptor);
 			return;

@@ -59,19 +59,36 @@ final class EventListeners {
 	}
 
 	/** Return whether an event is delivered again if the method fails. */
-	static boolean isRedelivered(LockedMethod method) {
+	private static boolean isRedelivered(LockedMethod method) {
 		return isGuarded(method)
 				|| (followsTransaction(method) && ClassUtils.isPresent(MODULITH, method.type().getClassLoader()));
 	}
 
 	/** Return whether the method handles HTTP requests, as a webhook does. */
-	static boolean isHandler(LockedMethod method) {
+	private static boolean isHandler(LockedMethod method) {
 		return annotations(method).isPresent("org.springframework.web.bind.annotation.RequestMapping");
 	}
 
 	/** Return whether it listens to a broker whose containers the starter guards. */
 	static boolean isGuarded(LockedMethod method) {
 		return kind(method).filter((kind) -> GUARDED.stream().anyMatch(kind::startsWith)).isPresent();
+	}
+
+	/** Report a {@code once} method that skips what would have been delivered again. */
+	static void checkSkippedEvents(LockedMethod method, Reporter reporter) {
+		PlannedLock lock = method.locks().get(0);
+		if (lock.onBusy() == OnBusy.SKIP && isRedelivered(method)) {
+			reporter.report(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
+		}
+		else if (lock.onBusy() == OnBusy.SKIP && isHandler(method)) {
+			// Not certain, because the client may never repeat a request
+			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
+							+ "can be lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP, and answer WorkAlreadyDoneException with success in an @ExceptionHandler");
+		}
 	}
 
 	/** Report a listener whose messages the starter cannot keep. */

@@ -34,13 +34,6 @@ interface Gate {
 	/** Return this gate for a reactive method. */
 	ReactiveGate reactive();
 
-	/** The rest of a call. */
-	interface Rest {
-
-		@Nullable Object proceed() throws Throwable;
-
-	}
-
 	/** Prepares the gate of a method, once for all calls. */
 	interface Planner {
 

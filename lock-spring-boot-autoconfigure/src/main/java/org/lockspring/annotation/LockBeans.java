@@ -27,13 +27,16 @@ final class LockBeans {
 
 	private final OnceCalls once;
 
+	private final CallSource source;
+
 	private final Reporter reporter;
 
 	private final BeanFactory beanFactory;
 
 	private final Map<CacheInterceptor, CacheRepair> repairs = new ConcurrentHashMap<>();
 
-	LockBeans(BeanFactory beanFactory) {
+	LockBeans(BeanFactory beanFactory, CallSource source) {
+		this.source = source;
 		this.beanFactory = beanFactory;
 		this.operations = Memo.of(() -> beanFactory.getBean(LockOperations.class));
 		this.inTransactions = Memo.of(() -> beanFactory.getBeanProvider(LockBackends.class)
@@ -51,6 +54,10 @@ final class LockBeans {
 
 	LockOperations operations() {
 		return this.operations.get();
+	}
+
+	CallSource source() {
+		return this.source;
 	}
 
 	OnceCalls once() {

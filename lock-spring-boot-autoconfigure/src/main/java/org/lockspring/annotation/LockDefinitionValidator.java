@@ -252,7 +252,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 		checkPermits(methods());
 		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
-		LockOnceCheck.check(this.beanFactory, methods());
+		LockOnceCheck.check(this.beanFactory, methods(), EventListeners::checkSkippedEvents);
 		Reporter reporter = Reporter.of(this.beanFactory);
 		methods().forEach((method) -> EventListeners.check(method, reporter));
 		protectingMethods().forEach((method) -> LazyResults.check(method.toString(), method.resultType(), reporter));

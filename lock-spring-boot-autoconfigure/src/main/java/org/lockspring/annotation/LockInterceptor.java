@@ -47,9 +47,9 @@ final class LockInterceptor implements MethodInterceptor {
 	private final Supplier<SenderLocks> senders;
 
 	/** Create an interceptor, which obtains its templates at the first call. */
-	LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, Gate.Planner gates) {
+	LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, Gate.Planner gates, CallSource source) {
 		this.methods = new LockedMethods(beanFactory, mode, gates);
-		this.beans = new LockBeans(beanFactory);
+		this.beans = new LockBeans(beanFactory, source);
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
 		this.paths = (method) -> CallPath.DIRECT;
 		this.position = null;

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,6 +21,7 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.OnceJob;
+
 import org.springframework.beans.factory.BeanFactory;
 
 /**
@@ -34,7 +36,8 @@ final class LockOnceCheck {
 	private LockOnceCheck() {
 	}
 
-	static void check(BeanFactory beanFactory, Stream<LockedMethod> methods) {
+	static void check(BeanFactory beanFactory, Stream<LockedMethod> methods,
+			BiConsumer<LockedMethod, Reporter> repeatedCheck) {
 		Reporter reporter = Reporter.of(beanFactory);
 		Map<String, LockedMethod> byKey = new HashMap<>();
 		methods.filter(LockedMethod::isOnce).sorted(Comparator.comparing(LockedMethod::toString)).forEach((method) -> {
@@ -52,7 +55,7 @@ final class LockOnceCheck {
 			}
 			if (job.repeatFailed()) {
 				runs.validate(method.method(), method.type());
-				checkSkippedEvents(method, lock, reporter);
+				repeatedCheck.accept(method, reporter);
 			}
 			else if (beanFactory.getBean(LockBackends.class).transactions() != null) {
 				throw method.refuse(
@@ -70,21 +73,6 @@ final class LockOnceCheck {
 				runs.watch(job.name(), job);
 			}
 		});
-	}
-
-	private static void checkSkippedEvents(LockedMethod method, PlannedLock lock, Reporter reporter) {
-		if (lock.onBusy() == OnBusy.SKIP && EventListeners.isRedelivered(method)) {
-			reporter.report(Risk.SKIPPED_EVENT, method + " onBusy",
-					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
-					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
-		}
-		else if (lock.onBusy() == OnBusy.SKIP && EventListeners.isHandler(method)) {
-			// Not certain, because the client may never repeat a request
-			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
-					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
-							+ "can be lost if that one fails",
-					"Remove onBusy = OnBusy.SKIP, and answer WorkAlreadyDoneException with success in an @ExceptionHandler");
-		}
 	}
 
 	/** Runs are remembered by key, and not by method. */

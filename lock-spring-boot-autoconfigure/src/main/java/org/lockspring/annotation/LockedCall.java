@@ -13,7 +13,6 @@ import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.annotation.AdvicePassage.Rest;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.ChainIndex;
 import org.lockspring.internal.DefaultWait;
@@ -177,7 +176,7 @@ final class LockedCall {
 		}
 		catch (LockNotAcquiredException ex) {
 			boolean skips = PlannedLock.skips(locks, ex) && !Thread.currentThread().isInterrupted();
-			EventListeners.checkBusy(this.method, skips && !section.begun, this.beans.reporter());
+			this.beans.source().busy(this.method, skips && !section.begun);
 			// The method itself may throw it, for another lock
 			if (section.begun || (!skips && (rest == null || this.passage.isRetried()))) {
 				throw ex;

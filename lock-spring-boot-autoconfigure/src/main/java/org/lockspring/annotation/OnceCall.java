@@ -13,7 +13,6 @@ import org.lockspring.LockLease;
 import org.lockspring.LockRun;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
-import org.lockspring.annotation.AdvicePassage.Rest;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.internal.CurrentOnce;
 import org.lockspring.internal.DeniableWork;
@@ -37,8 +36,8 @@ final class OnceCall {
 
 	private final MethodStart start;
 
-	/** {@code null} unless a listener's thread calls the method. */
-	private final @Nullable DeliveredOnce delivered;
+	/** {@code null} unless the source of the call follows it. */
+	private final CallSource.@Nullable Once source;
 
 	/** The starts of the runs that advice may continue by calling the method again. */
 	private final List<Instant> runs = new CopyOnWriteArrayList<>();
@@ -55,7 +54,7 @@ final class OnceCall {
 		this.lock = lock;
 		this.job = Objects.requireNonNull(lock.once()).job();
 		this.start = start;
-		this.delivered = DeliveredOnce.begin(method, lock.request().key(), arguments, beans.reporter());
+		this.source = beans.source().beginOnce(method, lock.request().key(), arguments);
 	}
 
 	/**
@@ -173,14 +172,14 @@ final class OnceCall {
 			// A skipped call writes nothing, and must not be reported for an unused token
 			var unused = lease.fencingToken();
 		}
-		if (this.delivered != null) {
-			this.delivered.found(run);
+		if (this.source != null) {
+			this.source.found(run);
 		}
 		return new Refusal(new WorkAlreadyDoneException(run), !failsAsDuplicate());
 	}
 
 	private boolean failsAsDuplicate() {
-		return this.lock.onBusy() == OnBusy.THROW && !EventListeners.acknowledgesByReturning(this.method);
+		return this.lock.onBusy() == OnBusy.THROW && !this.beans.source().expectsReturn(this.method);
 	}
 
 	/** Make further attempts of this call duplicates of its runs so far. */
@@ -190,14 +189,14 @@ final class OnceCall {
 
 	/** End a call that has not run the method, and return what its caller gets. */
 	@Nullable Object refused(Refusal refusal) {
-		Run earlier = (this.delivered != null && refusal.isDuplicate()) ? this.delivered.endAsDuplicate() : null;
-		return (earlier != null) ? earlier.result() : refusal.tellCaller(this.method);
+		return (this.source != null && refusal.isDuplicate())
+				? this.source.endAsDuplicate(() -> refusal.tellCaller(this.method)) : refusal.tellCaller(this.method);
 	}
 
 	/** End a call that has not been refused. */
 	void returned(@Nullable Object result) {
-		if (this.delivered != null) {
-			this.delivered.returned(new Run(result, List.copyOf(this.runs)));
+		if (this.source != null) {
+			this.source.returned(result, List.copyOf(this.runs));
 		}
 	}
 
@@ -225,14 +224,14 @@ final class OnceCall {
 		@Override
 		@SuppressWarnings("NullAway") // a callback may return null
 		public @Nullable Object doWithLock(LockLease held) throws Throwable {
-			DeliveredOnce call = OnceCall.this.delivered;
+			CallSource.Once call = OnceCall.this.source;
 			return (call != null && OnceCall.this.method.isOnceInTransaction()) ? call.run(this.rest)
 					: this.rest.proceed();
 		}
 
 		@Override
 		public boolean isWithdrawn() {
-			return OnceCall.this.delivered != null && OnceCall.this.delivered.isForgotten();
+			return OnceCall.this.source != null && OnceCall.this.source.isForgotten();
 		}
 
 		@Override

@@ -3,12 +3,12 @@ package org.lockspring.annotation;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.jdbc.RunDatabase;
 import org.lockspring.once.LockRuns;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.util.function.SingletonSupplier;
 
 /** What all {@linkplain OnceCall calls with once} share. */
 final class OnceCalls {
@@ -18,7 +18,7 @@ final class OnceCalls {
 	private final ObjectProvider<LockRuns> available;
 
 	OnceCalls(BeanFactory beanFactory) {
-		this.runs = SingletonSupplier.of(() -> beanFactory.getBean(LockRuns.class));
+		this.runs = Memo.of(() -> beanFactory.getBean(LockRuns.class));
 		this.available = beanFactory.getBeanProvider(LockRuns.class);
 	}
 

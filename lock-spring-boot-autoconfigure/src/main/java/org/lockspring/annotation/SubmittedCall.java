@@ -13,7 +13,7 @@ import org.lockspring.core.LockOperations;
  * @param future whether the work ends with the future that the method returns
  */
 @SuppressWarnings("NullAway") // it does not see that a callback may return null
-record SubmittedCall(LockOperations operations, SubmissionLocks locks, boolean future, Gate.Rest rest) {
+record SubmittedCall(LockOperations operations, SubmissionLocks locks, boolean future, Rest rest) {
 
 	@Nullable Object holdArguments() throws Throwable {
 		LockRequest arguments = this.locks.arguments();
@@ -31,7 +31,7 @@ record SubmittedCall(LockOperations operations, SubmissionLocks locks, boolean f
 		}
 	}
 
-	@Nullable Object hold(LockRequest lock, Gate.Rest inner) throws Throwable {
+	@Nullable Object hold(LockRequest lock, Rest inner) throws Throwable {
 		LockCallback<@Nullable Object, Throwable> callback = (lease) -> {
 			this.locks.acquired(lease);
 			return inner.proceed();
