@@ -116,7 +116,7 @@ final class OnceCall {
 				admit(true);
 				this.admitted = true;
 			}
-			LockRun run = calls.runs().findDone(this.lock.request().key(), this.job);
+			LockRun run = RunDatabase.findDone(calls.runs(), this.lock.request().key(), this.job);
 			return (run != null && !database.mayHaveSeveralTables()) ? duplicate(run, lease) : null;
 		}
 		catch (RuntimeException ex) {

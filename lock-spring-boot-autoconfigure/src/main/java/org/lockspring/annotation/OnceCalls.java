@@ -29,7 +29,7 @@ final class OnceCalls {
 	/** Return the one database that a method connects to; {@code null} if unsure. */
 	@Nullable RunDatabase onlyDatabase(LockedMethod method) {
 		LockRuns known = method.isOnce() ? runs() : this.available.getIfUnique();
-		RunDatabase database = (known != null) ? known.runDatabase() : null;
+		RunDatabase database = RunDatabase.of(known);
 		return (database == null || database.mayRoute(method.method(), method.type())) ? null : database;
 	}
 

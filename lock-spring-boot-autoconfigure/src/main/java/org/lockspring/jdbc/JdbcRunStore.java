@@ -54,7 +54,7 @@ import org.springframework.util.function.SingletonSupplier;
  *
  * @since 0.1.0
  */
-public final class JdbcRunStore implements RunStore, RunDatabase.Source, AutoCloseable, AopInfrastructureBean {
+public final class JdbcRunStore extends RunDatabase.Source implements RunStore, AutoCloseable, AopInfrastructureBean {
 
 	private final DataSource dataSource;
 
@@ -121,9 +121,8 @@ public final class JdbcRunStore implements RunStore, RunDatabase.Source, AutoClo
 		this.runDatabase = new JdbcRunDatabase(dataSource, this.transactions, this.table::obtain);
 	}
 
-	/** For the library only. */
 	@Override
-	public RunDatabase runDatabase() {
+	protected RunDatabase runDatabase() {
 		return this.runDatabase;
 	}
 

@@ -38,7 +38,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * @since 0.1.0
  */
-public final class LockRuns implements RunDatabase.Lookup<OnceJob>, AutoCloseable, AopInfrastructureBean {
+public final class LockRuns extends RunDatabase.Lookup<OnceJob> implements AutoCloseable, AopInfrastructureBean {
 
 	private final RunStore store;
 
@@ -245,15 +245,13 @@ public final class LockRuns implements RunDatabase.Lookup<OnceJob>, AutoCloseabl
 				: executeAdded(run.run(), this.store.add(run, rival), work, skipped);
 	}
 
-	/** For the library only. */
 	@Override
-	public @Nullable RunDatabase runDatabase() {
-		return (this.store instanceof RunDatabase.Source source) ? source.runDatabase() : null;
+	protected @Nullable RunDatabase runDatabase() {
+		return RunDatabase.of(this.store);
 	}
 
-	/** For the library only. */
 	@Override
-	public @Nullable LockRun findDone(String key, OnceJob job) {
+	protected @Nullable LockRun findDone(String key, OnceJob job) {
 		RunDatabase database = runDatabase();
 		if (database == null || !database.canRead()) {
 			return null;
