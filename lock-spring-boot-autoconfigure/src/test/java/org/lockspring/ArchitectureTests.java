@@ -45,10 +45,10 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.internal.LibraryTimer;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.thread.LibraryTimer;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;
@@ -87,32 +87,55 @@ class ArchitectureTests {
 
 	private static final String AUTOCONFIGURE = "autoconfigure";
 
-	private static final String STATE = "internal.transaction";
+	private static final String STATE = "internal.base.transaction";
 
-	private static final String DATA_SOURCES = "internal.jdbc";
+	private static final String DATA_SOURCES = "internal.base.jdbc";
 
-	private static final String REPORT = "internal.report";
+	private static final String REPORT = "internal.base.report";
 
 	/** Below autoconfigure, and above all other packages. */
 	private static final String CHECK = "internal.check";
 
-	private static final String RUNTIME = "internal.runtime";
+	/** What auto-configuration assembles from several packages. */
+	private static final Set<String> ASSEMBLED = Set.of("internal.pool", "internal.guard", "internal.election",
+			"internal.commit", "internal.tls");
+
+	/** The packages of layer 0 below internal.base. */
+	private static final String SHARED = "shared";
+
+	private static final String GATE = "internal.base.gate";
+
+	private static final String LINE = "internal.base.line";
+
+	private static final String AOP = "internal.aop";
+
+	private static final String LISTENER = "internal.listener";
+
+	/**
+	 * They assemble the interceptor and its clients, so they lie above both. Their names
+	 * are released, which keeps them beside the annotations.
+	 */
+	private static final DescribedPredicate<JavaClass> WEAVING = DescribedPredicate.describe("apply the annotations",
+			(type) -> type.getPackageName().equals(ROOT + ".annotation") && Set
+				.of("DistributedLockAspect", "DistributedLockAspectConfigurer", "DistributedLockBeanPostProcessor",
+						"LockDefinitionValidator", "RetryPostProcessor", "LastAdvicePostProcessor")
+				.contains(outermost(type).getSimpleName()));
 
 	private static final String ADAPTER = "internal.adapter";
 
-	private static final String PLACE = "internal.place";
+	private static final String PLACE = "internal.base.place";
 
-	private static final String KEYS = "internal.keys";
+	private static final String KEYS = "internal.base.keys";
 
 	private static final String REDISSON = "internal.redisson";
 
-	private static final String KAFKA = "internal.kafka";
+	private static final String KAFKA = "internal.listener.kafka";
 
-	private static final String RABBIT = "internal.rabbit";
+	private static final String RABBIT = "internal.listener.rabbit";
 
-	private static final String JMS = "internal.jms";
+	private static final String JMS = "internal.listener.jms";
 
-	private static final String DELIVERY = "internal.delivery";
+	private static final String DELIVERY = "internal.listener.delivery";
 
 	private static final String HTTP = "internal.http";
 
@@ -131,9 +154,8 @@ class ArchitectureTests {
 	 * Layer 4, where a user's call arrives, or what takes part in the life of a lease.
 	 * They do not know each other.
 	 */
-	private static final Set<String> ENTRANCES = Set.of("annotation", "transaction", "jpa", "observation", "web",
-			"actuate", "integration", "shedlock", "kotlin", "r2dbc", "mybatis", "flyway", "memory", REDISSON, KAFKA,
-			RABBIT, JMS);
+	private static final Set<String> ENTRANCES = Set.of(AOP, "transaction", "jpa", "observation", "web", "actuate",
+			"integration", "shedlock", "kotlin", "r2dbc", "mybatis", "flyway", "memory", REDISSON);
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -152,10 +174,10 @@ class ArchitectureTests {
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
 			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
-			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation")),
-			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of("annotation", "kotlin")),
+			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation", AOP)),
+			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of(AOP, "kotlin")),
 			Map.entry(List.of("reactor..", "org.reactivestreams.."),
-					Set.of("core", "annotation", "r2dbc", "web", SUBMISSION, HTTP)),
+					Set.of("core", AOP, "r2dbc", "web", SUBMISSION, HTTP)),
 			Map.entry(List.of("io.etcd..", "io.grpc.."), Set.of("etcd")),
 			Map.entry(List.of("org.apache.curator..", "org.apache.zookeeper.."), Set.of("zookeeper")),
 			Map.entry(List.of("org.testcontainers.."), Set.of()),
@@ -163,7 +185,7 @@ class ArchitectureTests {
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
 					Set.of("web", SUBMISSION, HTTP)),
-			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate")),
+			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate", LISTENER)),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
 			Map.entry(List.of("org.springframework.kafka..", "org.apache.kafka.."), Set.of(KAFKA)),
 			Map.entry(List.of("org.springframework.amqp..", "com.rabbitmq.."), Set.of(RABBIT)),
@@ -198,6 +220,57 @@ class ArchitectureTests {
 	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();
 
 	@ArchTest
+	static final ArchRule theLockKnowsNoneOfItsClients = CompositeArchRule
+		.of(Stream.of(SUBMISSION, LISTENER)
+			.map((client) -> noClasses().that(DescribedPredicate.not(WEAVING))
+				.and()
+				.resideOutsideOfPackages(ROOT + "." + client + "..", ROOT + "." + AUTOCONFIGURE)
+				.should()
+				.dependOnClassesThat()
+				.resideInAPackage(ROOT + "." + client + ".."))
+			.toList())
+		.and(noClasses().that()
+			.resideInAPackage(ROOT + "." + AOP + "..")
+			.should()
+			.dependOnClassesThat()
+			.haveNameMatching(".*[.](RejectDuplicates|SubmissionFailurePredicate)"));
+
+	@ArchTest
+	static final ArchRule annotationHoldsWhatUsersImport = classes().that(DescribedPredicate.not(WEAVING))
+		.and()
+		.resideInAPackage(ROOT + ".annotation")
+		.and()
+		.doNotHaveSimpleName("package-info")
+		.should()
+		.bePublic();
+
+	@ArchTest
+	static final ArchRule internalHasNoLeftovers = noClasses().that()
+		.doNotHaveSimpleName("package-info")
+		.should()
+		.resideInAnyPackage(ROOT + ".internal", ROOT + ".internal.base", "..runtime..");
+
+	/** The other two read the application's values. */
+	@ArchTest
+	static final ArchRule onlyPrivateMemberOpensMembers = noClasses().that()
+		.haveNameNotMatching(".*[.](PrivateMember|StableText|ValueDigest)([$].*)?")
+		.should()
+		.accessTargetWhere(DescribedPredicate.describe("a member is opened",
+				(JavaAccess<?> access) -> access.getName()
+					.matches("(set|trySet|make)Accessible|privateLookupIn|forDirectFieldAccess")
+						|| access.getTargetOwner().getSimpleName().startsWith("DirectFieldAccess")));
+
+	@ArchTest
+	static final ArchRule lookupsOfReactiveCallsTakeNoLock = noClasses().that()
+		.resideInAnyPackage(Stream.of(AOP, SUBMISSION, "internal.base", "core", "r2dbc", "sql")
+			.map((name) -> ROOT + "." + name + "..")
+			.toArray(String[]::new))
+		.should()
+		.dependOnClassesThat()
+		.haveSimpleName("SingletonSupplier")
+		.because("it can park an event loop: use Memo");
+
+	@ArchTest
 	static final ArchRule packagesHaveNoCycles = slices().assignedFrom(eachPackage()).should().beFreeOfCycles();
 
 	@ArchTest
@@ -213,7 +286,7 @@ class ArchitectureTests {
 	@ArchTest
 	static final ArchRule aPackageHasNoCycleOfThreeTypes = classes().should(beInACycleOfTwoTypesAtMost());
 
-	/** In core and annotation, which are loaded without it too. */
+	/** In core and the interceptor, which are loaded without it too. */
 	@ArchTest
 	static final ArchRule reactorStaysInTypesNamedAfterIt = noClasses().that()
 		.resideOutsideOfPackages(ROOT + "." + AUTOCONFIGURE + "..", ROOT + "." + BOOT_4, ROOT + ".r2dbc..")
@@ -442,53 +515,72 @@ class ArchitectureTests {
 			.withOptionalLayers(true)
 			.layer("root")
 			.definedBy(ROOT)
-			.layer("internal")
-			.definedBy(ROOT + ".internal");
+			.layer(SHARED)
+			.definedBy(Stream
+				.of("", ".base", ".base.thread", ".base.lease", ".base.work", ".base.failure", ".base.reflection",
+						".base.name")
+				.map((name) -> ROOT + ".internal" + name)
+				.toArray(String[]::new))
+			.layer("weaving")
+			.definedBy(WEAVING)
+			.layer("annotation")
+			.definedBy(
+					JavaClass.Predicates.resideInAPackage(ROOT + ".annotation").and(DescribedPredicate.not(WEAVING)));
 		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, HTTP,
-				STATE, DATA_SOURCES, DELIVERY, "core", "leader", "once", "assumption", ADAPTER, BOOT, RUNTIME, CHECK,
-				AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES)) {
+				STATE, DATA_SOURCES, GATE, LINE, LISTENER, "core", "leader", "once", "assumption", ADAPTER, BOOT, CHECK,
+				AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES, ASSEMBLED)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
 		}
 		layers = layers.whereLayer("fencing").mayNotAccessAnyLayer();
-		layers = layers.whereLayer("internal").mayNotAccessAnyLayer();
-		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", "internal");
-		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root");
-		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root", "internal");
-		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", "internal");
-		layers = layers.whereLayer(DELIVERY).mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
-		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, DELIVERY, "root", "fencing", "internal");
-		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", "internal");
-		layers = layers.whereLayer(SUBMISSION).mayOnlyAccessLayers("root", "fencing", "internal");
-		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", "internal");
+		layers = layers.whereLayer(SHARED).mayNotAccessAnyLayer();
+		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", SHARED);
+		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root", SHARED);
+		layers = layers.whereLayer(GATE).mayOnlyAccessLayers("root");
+		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root", SHARED);
+		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", SHARED);
+		layers = layers.whereLayer(LINE).mayOnlyAccessLayers("backend", "root", "fencing");
+		layers = layers.whereLayer(LINE).mayOnlyBeAccessedByLayers("core");
+		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, "root", "fencing", SHARED);
+		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", SHARED);
+		layers = layers.whereLayer("annotation").mayOnlyAccessLayers(AOP, GATE, "root");
+		layers = layers.whereLayer(SUBMISSION)
+			.mayOnlyAccessLayers(AOP, "annotation", "core", GATE, REPORT, "root", "fencing", SHARED);
+		layers = layers.whereLayer(LISTENER)
+			.mayOnlyAccessLayers("weaving", AOP, "annotation", "core", STATE, REPORT, "root", "fencing", SHARED);
+		layers = layers.whereLayer("weaving")
+			.mayOnlyAccessLayers(SUBMISSION, LISTENER, AOP, "annotation", "core", REPORT, "root", SHARED);
+		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", SHARED);
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
-		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", "internal");
+		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", SHARED);
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
-				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing",
-						"internal");
+				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing", SHARED);
 		}
 		// No backend: its library may be absent at run time
-		layers = layers.whereLayer("core").mayOnlyAccessLayers(KEYS, REPORT, "backend", "root", "fencing", "internal");
-		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing", "internal");
+		layers = layers.whereLayer("core")
+			.mayOnlyAccessLayers(LINE, GATE, KEYS, REPORT, "backend", "root", "fencing", SHARED);
+		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing", SHARED);
 		for (String feature : List.of("once", "assumption")) {
 			layers = layers.whereLayer(feature)
-				.mayOnlyAccessLayers(REPORT, "core", "backend", "root", "fencing", "internal");
+				.mayOnlyAccessLayers(REPORT, DATA_SOURCES, "core", "backend", "root", "fencing", SHARED);
 		}
 		layers = layers.whereLayer(ADAPTER).mayOnlyAccessLayers("core", "root");
 		layers = layers.whereLayer(BOOT).mayOnlyAccessLayers("assumption", "core", "root", "fencing");
-		layers = layers.whereLayer(RUNTIME).mayOnlyBeAccessedByLayers(CHECK, AUTOCONFIGURE);
+		for (String assembled : ASSEMBLED) {
+			layers = layers.whereLayer(assembled).mayOnlyBeAccessedByLayers(CHECK, AUTOCONFIGURE);
+		}
 		layers = layers.whereLayer(CHECK).mayOnlyBeAccessedByLayers(AUTOCONFIGURE);
 		layers = layers.whereLayer(AUTOCONFIGURE).mayOnlyBeAccessedByLayers(BOOT_4);
 		layers = layers.whereLayer(BOOT_4).mayNotBeAccessedByAnyLayer();
 		for (String entrance : ENTRANCES) {
 			List<String> below = new ArrayList<>(
-					List.of(REPORT, "leader", "once", "assumption", "core", "root", "fencing", "internal"));
+					List.of(REPORT, "leader", "once", "assumption", "core", "root", "fencing", SHARED));
 			if (entrance.equals("transaction") || entrance.equals("jpa")) {
 				below.add(STATE);
 			}
-			if (entrance.equals("jpa") || entrance.equals("annotation")) {
+			if (entrance.equals("jpa") || entrance.equals(AOP)) {
 				below.add("backend"); // it takes part in the transactions that a backend
 										// begins
 			}
@@ -498,14 +590,14 @@ class ArchitectureTests {
 			if (entrance.equals(REDISSON)) {
 				below.addAll(List.of("backend", PLACE)); // it decorates the stores
 			}
-			if (entrance.equals("annotation")) {
-				below.addAll(List.of(SUBMISSION, KEYS));
+			if (entrance.equals(AOP)) {
+				below.addAll(List.of("annotation", KEYS, DATA_SOURCES));
 			}
 			if (entrance.equals("web")) {
 				below.add(HTTP);
 			}
-			if (Set.of("annotation", KAFKA, RABBIT, JMS).contains(entrance)) {
-				below.add(DELIVERY);
+			if (Set.of(AOP, "jpa").contains(entrance)) {
+				below.add(GATE);
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);
@@ -525,7 +617,8 @@ class ArchitectureTests {
 	}
 
 	private static ArchRule stays(List<String> library, Set<String> homes) {
-		String[] allowed = Stream.concat(homes.stream(), Stream.of(RUNTIME, CHECK, AUTOCONFIGURE, BOOT_4))
+		String[] allowed = Stream.of(homes, ASSEMBLED, Set.of(CHECK, AUTOCONFIGURE, BOOT_4))
+			.flatMap(Set::stream)
 			.map((home) -> ROOT + "." + home + "..")
 			.toArray(String[]::new);
 		return noClasses().that()
@@ -545,7 +638,7 @@ class ArchitectureTests {
 
 			@Override
 			public SliceIdentifier getIdentifierOf(JavaClass type) {
-				return SliceIdentifier.of(type.getPackageName());
+				return SliceIdentifier.of(WEAVING.test(type) ? "weaving" : type.getPackageName());
 			}
 
 			@Override

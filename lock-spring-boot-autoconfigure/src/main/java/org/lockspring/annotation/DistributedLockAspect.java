@@ -12,6 +12,8 @@ import org.aspectj.lang.annotation.Pointcut;
 import org.aspectj.lang.reflect.MethodSignature;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.internal.aop.call.LockInterceptor;
+import org.lockspring.internal.aop.method.LockedMethod;
 
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 

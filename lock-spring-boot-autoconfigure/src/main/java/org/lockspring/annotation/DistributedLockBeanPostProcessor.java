@@ -11,7 +11,12 @@ import java.util.stream.Stream;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockSettings;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.aop.call.AdviceChain;
+import org.lockspring.internal.aop.call.LockInterceptor;
+import org.lockspring.internal.aop.method.LockDeclarations;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.listener.ListenerCalls;
+import org.lockspring.internal.submission.SubmissionPlanner;
 
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.framework.Advised;

@@ -1,5 +1,7 @@
 package org.lockspring.annotation;
 
+import org.lockspring.internal.aop.call.AdviceChain;
+
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -8,7 +10,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.annotation.Role;
 
 /**
- * Puts a {@link Position} behind later advice of a proxy, such as method validation. It
+ * Puts a {@code Position} behind later advice of a proxy, such as method validation. It
  * has no order, so that it runs after the post-processors that add it.
  */
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)

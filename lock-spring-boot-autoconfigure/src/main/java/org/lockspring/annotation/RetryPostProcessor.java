@@ -5,7 +5,12 @@ import java.util.List;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.Memo;
+import org.lockspring.internal.aop.call.LockInterceptor;
+import org.lockspring.internal.aop.call.RetryInterceptor;
+import org.lockspring.internal.aop.method.LockDeclarations;
+import org.lockspring.internal.aop.method.LockedMethods;
+import org.lockspring.internal.aop.order.LockAdvisors;
+import org.lockspring.internal.base.thread.Memo;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;

@@ -3,8 +3,8 @@ package org.lockspring.assumption;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 
 /**
  * The usual size of a duration, which tells whether a valid text is in another unit than

@@ -21,7 +21,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.base.thread.Timeouts;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 

@@ -1,6 +1,6 @@
 package org.lockspring.autoconfigure;
 
-import org.lockspring.internal.runtime.DerivedPools;
+import org.lockspring.internal.pool.DerivedPools;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ConfigurableApplicationContext;

@@ -8,8 +8,8 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
-import org.lockspring.internal.runtime.DerivedPools;
-import org.lockspring.internal.runtime.LockPools;
+import org.lockspring.internal.pool.DerivedPools;
+import org.lockspring.internal.pool.LockPools;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
 

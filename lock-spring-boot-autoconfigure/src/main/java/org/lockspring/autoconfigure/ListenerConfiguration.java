@@ -1,8 +1,8 @@
 package org.lockspring.autoconfigure;
 
-import org.lockspring.internal.runtime.JmsProtection;
-import org.lockspring.internal.runtime.KafkaProtection;
-import org.lockspring.internal.runtime.RabbitProtection;
+import org.lockspring.internal.listener.jms.JmsProtection;
+import org.lockspring.internal.listener.kafka.KafkaProtection;
+import org.lockspring.internal.listener.rabbit.RabbitProtection;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.annotation.Import;

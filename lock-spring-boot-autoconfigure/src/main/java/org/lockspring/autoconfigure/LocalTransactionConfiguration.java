@@ -6,7 +6,7 @@ import java.util.Collections;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.base.lease.LocalTransactions;
 import org.lockspring.jdbc.JdbcTransactionLocks;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

@@ -23,7 +23,7 @@ import org.lockspring.core.LockShutdown;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
-import org.lockspring.internal.RenewalThreads;
+import org.lockspring.internal.base.thread.RenewalThreads;
 import org.lockspring.internal.boot.RedisAddress;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;

@@ -41,7 +41,13 @@ final class LockBeanAliases implements BeanFactoryPostProcessor, AopInfrastructu
 			// Released names, which Spring derived from the names of classes
 			Map.entry("org.lockspring.autoconfigure.LockStartCheck", LockStartCheck.class.getName()),
 			Map.entry("org.lockspring.autoconfigure.KafkaProtection",
-					"org.lockspring.internal.runtime.KafkaProtection"),
+					"org.lockspring.internal.listener.kafka.KafkaProtection"),
+			Map.entry("org.lockspring.internal.runtime.KafkaProtection",
+					"org.lockspring.internal.listener.kafka.KafkaProtection"),
+			Map.entry("org.lockspring.internal.runtime.RabbitProtection",
+					"org.lockspring.internal.listener.rabbit.RabbitProtection"),
+			Map.entry("org.lockspring.internal.runtime.JmsProtection",
+					"org.lockspring.internal.listener.jms.JmsProtection"),
 			Map.entry("org.lockspring.autoconfigure.JpaProviderCheck", "distributedLockJpaProviderCheck"), Map.entry(
 					"org.lockspring.autoconfigure.LeaderElectionRegistrar", "distributedLockLeaderElectionRegistrar"));
 

@@ -9,12 +9,15 @@ import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 import org.lockspring.LockMode;
-
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
-import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.base.report.Declarations;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 import org.lockspring.internal.check.BackendMoveCheck;
 import org.lockspring.internal.check.DeclaredRisks;
 import org.lockspring.internal.check.MigrationNamespaceCheck;
@@ -26,10 +29,6 @@ import org.lockspring.internal.check.RedisCacheCheck;
 import org.lockspring.internal.check.SqlTraces;
 import org.lockspring.internal.check.TraceSource;
 import org.lockspring.internal.check.UnusedRedisCheck;
-import org.lockspring.internal.report.Declarations;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

@@ -5,9 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
-import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.base.jdbc.Routing;
+import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.check.HttpClientCheck;
-import org.lockspring.internal.jdbc.Routing;
 
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aot.hint.ExecutableMode;
@@ -69,7 +69,7 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler",
 				MemberCategory.INVOKE_PUBLIC_METHODS);
-		reflection.registerTypeIfPresent(classLoader, "org.lockspring.annotation.PostAuthorization$Samples",
+		reflection.registerTypeIfPresent(classLoader, "org.lockspring.internal.aop.order.PostAuthorization$Samples",
 				MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_ROUTER,

@@ -5,8 +5,8 @@ import java.util.List;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.redisson.RedissonLocks;
-import org.lockspring.internal.report.Reporter;
 import org.redisson.api.RedissonClient;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

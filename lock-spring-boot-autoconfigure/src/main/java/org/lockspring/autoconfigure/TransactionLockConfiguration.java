@@ -11,7 +11,7 @@ import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.internal.check.TransactionLockCheck;
-import org.lockspring.internal.runtime.DerivedPools;
+import org.lockspring.internal.pool.DerivedPools;
 import org.lockspring.jdbc.JdbcTransactionLocks;
 import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;

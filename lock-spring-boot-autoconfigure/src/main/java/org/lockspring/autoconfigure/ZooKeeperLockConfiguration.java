@@ -11,7 +11,7 @@ import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.runtime.ZooKeeperTls;
+import org.lockspring.internal.tls.ZooKeeperTls;
 import org.lockspring.zookeeper.ZooKeeperLockBackend;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.DefaultWait;
+import org.lockspring.internal.base.lease.DefaultWait;
 
 /** Applies the {@link DefaultWait} of a template to the requests of a blocking call. */
 final class DefaultWaits {

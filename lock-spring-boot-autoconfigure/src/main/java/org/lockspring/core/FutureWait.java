@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.base.thread.LibraryTimer;
 
 /**
  * The wait of a lock holder for one future. Nothing tells whose future that is, so a task

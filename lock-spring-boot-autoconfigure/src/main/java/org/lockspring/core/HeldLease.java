@@ -19,12 +19,12 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.OccupiedLease;
-import org.lockspring.internal.PendingChecks;
-import org.lockspring.internal.UsedLease;
-import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.base.lease.OccupiedLease;
+import org.lockspring.internal.base.lease.PendingChecks;
+import org.lockspring.internal.base.lease.UsedLease;
+import org.lockspring.internal.base.lease.WatchedLease;
 import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.report.TerminationObserver;
+import org.lockspring.internal.base.report.TerminationObserver;
 
 /**
  * One acquisition, from the grant until the release. {@link LockLine} decides what

@@ -9,7 +9,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.WatchedLease;
+import org.lockspring.internal.base.lease.WatchedLease;
 
 /**
  * The lease that {@link LockTemplate#acquire} returns. Several handles can share one

@@ -10,7 +10,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.report.TerminationObserver;
+import org.lockspring.internal.base.report.TerminationObserver;
 
 /**
  * Finds the participants that observe a lease. An observer that fails does not affect the

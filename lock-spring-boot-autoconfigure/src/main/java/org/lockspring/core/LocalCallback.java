@@ -7,7 +7,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.LocalTransactions;
+import org.lockspring.internal.base.lease.LocalTransactions;
 
 /** A callback in the transaction that the disabled 'transaction' backend would begin. */
 record LocalCallback<T extends @Nullable Object, E extends Throwable>(LocalTransactions transactions,

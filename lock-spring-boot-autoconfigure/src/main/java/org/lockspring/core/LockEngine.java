@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 
 /**
  * The parts that the callers and the leases of one template share.

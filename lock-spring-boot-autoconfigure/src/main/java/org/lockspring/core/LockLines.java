@@ -32,8 +32,6 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StoredOwner;
-import org.lockspring.internal.Permits;
-import org.lockspring.internal.RenewalThreads;
 import org.lockspring.internal.base.line.Caller;
 import org.lockspring.internal.base.line.Effect;
 import org.lockspring.internal.base.line.Event;
@@ -41,6 +39,8 @@ import org.lockspring.internal.base.line.Hold;
 import org.lockspring.internal.base.line.Holder;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Share;
+import org.lockspring.internal.base.name.Permits;
+import org.lockspring.internal.base.thread.RenewalThreads;
 
 import org.springframework.core.log.LogMessage;
 

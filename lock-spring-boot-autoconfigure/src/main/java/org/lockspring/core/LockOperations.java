@@ -16,7 +16,7 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.Permits;
+import org.lockspring.internal.base.name.Permits;
 
 /**
  * Runs code under a lock. {@link LockTemplate} implements this interface, and tests can

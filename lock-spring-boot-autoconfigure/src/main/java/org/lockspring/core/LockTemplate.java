@@ -22,13 +22,13 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.SectionRequest.Use;
-import org.lockspring.internal.FailureListener;
-import org.lockspring.internal.LocalTransactions;
-import org.lockspring.internal.RenewalThreads;
+import org.lockspring.internal.base.lease.FailureListener;
+import org.lockspring.internal.base.lease.LocalTransactions;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Rules;
-import org.lockspring.internal.report.LazyResults;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.LazyResults;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.thread.RenewalThreads;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 

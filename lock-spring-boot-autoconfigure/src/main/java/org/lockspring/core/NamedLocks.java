@@ -18,8 +18,8 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.StoredOwner;
-import org.lockspring.internal.NamedLockListener;
-import org.lockspring.internal.NotHeld;
+import org.lockspring.internal.base.failure.NotHeld;
+import org.lockspring.internal.base.lease.NamedLockListener;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.internal.GateRequests;
-import org.lockspring.internal.HostName;
+import org.lockspring.internal.base.gate.GateRequests;
+import org.lockspring.internal.base.name.HostName;
 
 /**
  * Creates the owners of entries. An owner is unique, and also tells whoever reads the

@@ -9,8 +9,8 @@ import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.BorrowedThread;
-import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.thread.BorrowedThread;
 import reactor.core.publisher.Mono;
 
 /**

@@ -20,7 +20,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.base.thread.Timeouts;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 

@@ -9,7 +9,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.RefusalTranslator;
+import org.lockspring.internal.base.failure.RefusalTranslator;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import reactor.core.publisher.Flux;

@@ -9,7 +9,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.SenderLockException;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;

@@ -16,7 +16,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.internal.report.AlreadyLogged;
+import org.lockspring.internal.base.report.AlreadyLogged;
 
 /**
  * The rules for opening a critical section: which locks a call re-enters, which leases

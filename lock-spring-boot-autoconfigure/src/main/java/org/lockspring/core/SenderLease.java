@@ -13,8 +13,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.WatchedLease;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.lease.WatchedLease;
+import org.lockspring.internal.base.report.Reporter;
 
 /**
  * The lease of another process, which has sent its fencing token. Only a guard can tell

@@ -14,7 +14,7 @@ import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.util.Assert;

@@ -7,10 +7,10 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.internal.keys.KeysInTwoStores;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.keys.KeysInTwoStores;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 
 /**
  * Refuses the requests with which readers and writers would not exclude each other: on a

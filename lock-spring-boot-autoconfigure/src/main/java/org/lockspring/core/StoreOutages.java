@@ -3,7 +3,7 @@ package org.lockspring.core;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.internal.report.OutageLog;
+import org.lockspring.internal.base.report.OutageLog;
 
 /**
  * The outage log of each store. It writes on the calling thread, which must not be one of

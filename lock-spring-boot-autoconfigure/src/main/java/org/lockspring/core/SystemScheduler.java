@@ -6,8 +6,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.internal.LibraryThreads;
-import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.base.thread.LibraryThreads;
+import org.lockspring.internal.base.thread.LibraryTimer;
 
 /** The clock of the JVM, and real threads. */
 final class SystemScheduler implements LockScheduler {

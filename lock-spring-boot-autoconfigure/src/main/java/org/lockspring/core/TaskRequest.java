@@ -2,9 +2,9 @@ package org.lockspring.core;
 
 import java.util.Map;
 
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 
 /**
  * A task's request for a lock that {@code LeaseTaskDecorator} has passed to it.

@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 
 /** What the fencing token of one lease has protected. */
 final class TokenUse {

@@ -10,7 +10,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.base.work.EarlyRefresh;
 
 /**
  * The lease of a lock that belongs to a transaction. Nothing can end it before the

@@ -23,8 +23,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.EarlyRefresh;
 import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.work.EarlyRefresh;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
-import org.lockspring.internal.PendingChecks;
+import org.lockspring.internal.base.lease.PendingChecks;
 
 /**
  * The threads that work under one lease. A task that has received the lease and requests

@@ -2,7 +2,7 @@ package org.lockspring.flyway;
 
 import org.flywaydb.core.api.migration.BaseJavaMigration;
 import org.flywaydb.core.api.migration.Context;
-import org.lockspring.internal.jdbc.TableLookup;
+import org.lockspring.internal.base.jdbc.TableLookup;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import java.sql.Connection;

@@ -1,6 +1,6 @@
 /**
- * Types that the packages of the library share. Nothing in or below this package is API:
- * it can change in any version.
+ * Nothing below this package is API: it can change in any version. The packages in
+ * {@code base} lie under the engine, and all others above it.
  */
 @NullMarked
 package org.lockspring.internal;

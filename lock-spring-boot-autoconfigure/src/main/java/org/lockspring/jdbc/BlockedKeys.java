@@ -13,7 +13,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.base.jdbc.Routing;
 import org.lockspring.sql.FenceClaim;
 
 import org.springframework.dao.DataAccessException;

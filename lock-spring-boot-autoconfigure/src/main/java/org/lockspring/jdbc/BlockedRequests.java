@@ -11,8 +11,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 import org.lockspring.LockUnavailableException;
-import org.lockspring.internal.LibraryThreads;
-import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.base.thread.LibraryThreads;
+import org.lockspring.internal.base.thread.LibraryTimer;
 
 import org.springframework.dao.DataAccessException;
 

@@ -16,8 +16,8 @@ import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.support.AopUtils;

@@ -21,11 +21,11 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.internal.LibraryThreads;
-import org.lockspring.internal.Timeouts;
-import org.lockspring.internal.jdbc.Routing;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.jdbc.Routing;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.thread.LibraryThreads;
+import org.lockspring.internal.base.thread.Timeouts;
 
 import org.springframework.dao.DataAccessException;
 

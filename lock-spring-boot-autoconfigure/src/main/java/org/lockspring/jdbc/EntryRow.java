@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.internal.RecentNames;
+import org.lockspring.internal.base.name.RecentNames;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;

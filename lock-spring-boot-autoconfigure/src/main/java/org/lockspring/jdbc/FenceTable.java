@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 import org.lockspring.fencing.InnerCommits;
-import org.lockspring.internal.TransactionConflict;
-import org.lockspring.internal.transaction.TransactionConflictException;
+import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlKey;

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 import org.lockspring.LockLease;
-import org.lockspring.internal.jdbc.ReplicaReads;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.jdbc.ReplicaReads;
+import org.lockspring.internal.base.report.Reporter;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;

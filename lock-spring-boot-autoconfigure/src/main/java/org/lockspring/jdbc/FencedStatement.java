@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.transaction.TransactionState;
 
 import org.springframework.aop.support.AopUtils;
 

@@ -3,9 +3,9 @@ package org.lockspring.jdbc;
 import java.util.List;
 
 import org.lockspring.LockLease;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Risk;
-import org.lockspring.internal.transaction.TransactionReports;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionReports;
 
 /** Describes a transaction that no fenced transaction manager has begun. */
 final class ForeignTransactions {

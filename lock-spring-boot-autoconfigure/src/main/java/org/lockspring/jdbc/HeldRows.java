@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLostException;
-import org.lockspring.internal.transaction.OwnCallback;
+import org.lockspring.internal.base.transaction.OwnCallback;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.transaction.support.TransactionSynchronization;

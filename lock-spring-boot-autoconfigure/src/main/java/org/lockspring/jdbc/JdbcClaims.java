@@ -10,11 +10,11 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.internal.jdbc.TerminationSettings;
-import org.lockspring.internal.report.AlreadyLogged;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.transaction.ClaimWait;
-import org.lockspring.internal.transaction.Claimant;
+import org.lockspring.internal.base.jdbc.TerminationSettings;
+import org.lockspring.internal.base.report.AlreadyLogged;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.transaction.ClaimWait;
+import org.lockspring.internal.base.transaction.Claimant;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.LockTables;
 

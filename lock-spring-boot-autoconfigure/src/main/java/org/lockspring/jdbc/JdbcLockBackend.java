@@ -29,9 +29,9 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.TokenLimit;
-import org.lockspring.internal.jdbc.Routing;
-import org.lockspring.internal.place.Places;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.jdbc.Routing;
+import org.lockspring.internal.base.place.Places;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
 

@@ -11,9 +11,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.backend.TransactionLocks.Call;
-import org.lockspring.internal.jdbc.Routing;
-import org.lockspring.internal.jdbc.RunDatabase;
-import org.lockspring.internal.jdbc.TableLookup;
+import org.lockspring.internal.base.jdbc.Routing;
+import org.lockspring.internal.base.jdbc.RunDatabase;
+import org.lockspring.internal.base.jdbc.TableLookup;
 import org.lockspring.sql.SqlTrait;
 
 import org.springframework.beans.BeansException;

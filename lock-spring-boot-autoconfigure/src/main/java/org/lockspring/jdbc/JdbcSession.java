@@ -19,8 +19,8 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.internal.TransactionConflict;
-import org.lockspring.internal.transaction.TransactionConflictException;
+import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;

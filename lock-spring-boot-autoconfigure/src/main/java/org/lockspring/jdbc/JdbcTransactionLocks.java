@@ -19,7 +19,7 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
-import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.base.work.EarlyRefresh;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
 

@@ -27,7 +27,7 @@ import org.springframework.util.ClassUtils;
 public final class JoiningMethods implements SmartInstantiationAwareBeanPostProcessor, AopInfrastructureBean {
 
 	/** By name, because that package is in a higher layer. */
-	private static final String LOCK_ADVICE = "org.lockspring.annotation.LockInterceptor";
+	private static final String LOCK_ADVICE = "org.lockspring.internal.aop.call.LockInterceptor";
 
 	private final Predicate<Class<?>> affected;
 

@@ -11,7 +11,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.RecentNames;
+import org.lockspring.internal.base.name.RecentNames;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;

@@ -10,8 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.TransactionConflict;
-import org.lockspring.internal.transaction.TransactionConflictException;
+import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.RowLock;
 import org.lockspring.sql.SqlDatabase;

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
-import org.lockspring.internal.jdbc.Routing;
-import org.lockspring.internal.jdbc.TableLookup;
+import org.lockspring.internal.base.jdbc.Routing;
+import org.lockspring.internal.base.jdbc.TableLookup;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;

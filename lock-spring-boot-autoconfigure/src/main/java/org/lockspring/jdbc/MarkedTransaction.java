@@ -15,9 +15,9 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.transaction.Claimant;
-import org.lockspring.internal.transaction.TerminableTransaction;
-import org.lockspring.internal.transaction.TerminationState;
+import org.lockspring.internal.base.transaction.Claimant;
+import org.lockspring.internal.base.transaction.TerminableTransaction;
+import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDatabase;
 

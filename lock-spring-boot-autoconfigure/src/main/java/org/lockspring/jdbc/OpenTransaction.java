@@ -9,8 +9,8 @@ import java.util.Optional;
 
 import javax.sql.DataSource;
 
-import org.lockspring.internal.PrivateMember;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.base.transaction.TransactionState;
 
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;

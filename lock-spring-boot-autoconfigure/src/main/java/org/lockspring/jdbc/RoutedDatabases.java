@@ -12,7 +12,7 @@ import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.base.jdbc.Routing;
 
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 

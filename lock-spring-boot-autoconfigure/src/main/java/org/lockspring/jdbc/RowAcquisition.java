@@ -20,7 +20,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.EarlyRefresh;
+import org.lockspring.internal.base.work.EarlyRefresh;
 import org.lockspring.jdbc.NotLockedException.Kind;
 
 import org.springframework.dao.DataAccessException;

@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockRun;
-import org.lockspring.internal.jdbc.Routing;
+import org.lockspring.internal.base.jdbc.Routing;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;

@@ -11,11 +11,11 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Assumption;
-import org.lockspring.internal.jdbc.Routing;
-import org.lockspring.internal.jdbc.TerminationSettings;
-import org.lockspring.internal.transaction.Claimant;
-import org.lockspring.internal.transaction.OpenClaim;
-import org.lockspring.internal.transaction.TerminationState;
+import org.lockspring.internal.base.jdbc.Routing;
+import org.lockspring.internal.base.jdbc.TerminationSettings;
+import org.lockspring.internal.base.transaction.Claimant;
+import org.lockspring.internal.base.transaction.OpenClaim;
+import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlTrait;

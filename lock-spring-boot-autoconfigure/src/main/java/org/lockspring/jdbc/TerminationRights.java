@@ -7,7 +7,7 @@ import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Assumption;
-import org.lockspring.internal.jdbc.TerminationSettings;
+import org.lockspring.internal.base.jdbc.TerminationSettings;
 
 /** What is known about whether connections may be ended. */
 final class TerminationRights {

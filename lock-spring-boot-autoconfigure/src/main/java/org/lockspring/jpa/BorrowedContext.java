@@ -12,7 +12,7 @@ import org.hibernate.FlushMode;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.CallerContext;
-import org.lockspring.internal.transaction.OwnCallback;
+import org.lockspring.internal.base.transaction.OwnCallback;
 
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
-import org.lockspring.internal.transaction.TransactionCallbacks;
-import org.lockspring.internal.transaction.TransactionReports;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionCallbacks;
+import org.lockspring.internal.base.transaction.TransactionReports;
+import org.lockspring.internal.base.transaction.TransactionState;
 
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;

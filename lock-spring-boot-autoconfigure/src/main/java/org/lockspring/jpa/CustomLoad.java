@@ -22,7 +22,7 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.query.named.NamedQueryMemento;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.base.reflection.PrivateMember;
 
 /**
  * Finds code of the application that takes part in loading an entity. The entity can then

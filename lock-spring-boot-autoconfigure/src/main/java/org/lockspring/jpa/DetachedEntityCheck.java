@@ -10,8 +10,8 @@ import jakarta.persistence.Version;
 import org.apache.commons.logging.Log;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 import org.springframework.core.ResolvableType;
 
 /**

@@ -10,7 +10,7 @@ import java.util.WeakHashMap;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.event.spi.EventSource;
-import org.lockspring.internal.PendingAdvice;
+import org.lockspring.internal.base.work.PendingAdvice;
 
 /**
  * Remembers the database that a persistence context has read from while its caller waits

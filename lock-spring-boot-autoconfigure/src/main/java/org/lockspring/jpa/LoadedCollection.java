@@ -20,7 +20,7 @@ import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.base.reflection.PrivateMember;
 
 import org.springframework.util.Assert;
 import org.springframework.util.ObjectUtils;

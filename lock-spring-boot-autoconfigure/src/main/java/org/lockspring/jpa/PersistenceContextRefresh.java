@@ -24,10 +24,10 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.EarlyRefresh;
-import org.lockspring.internal.GateRequests;
-import org.lockspring.internal.PendingAdvice;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.gate.GateRequests;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.work.EarlyRefresh;
+import org.lockspring.internal.base.work.PendingAdvice;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;

@@ -8,7 +8,7 @@ import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
 import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.sql.Template;
-import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.base.reflection.PrivateMember;
 
 /** The part of a mapping that can hide an existing row from {@code find}. */
 enum Restriction {

@@ -8,9 +8,9 @@ import org.hibernate.event.spi.EventSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
-import org.lockspring.internal.transaction.TransactionReports;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionReports;
 
 /**
  * The entities of one session that a {@code CORRECTNESS} lock has left alone, and that

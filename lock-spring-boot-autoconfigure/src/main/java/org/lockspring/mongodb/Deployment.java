@@ -3,8 +3,8 @@ package org.lockspring.mongodb;
 import java.util.List;
 
 import org.bson.Document;
-import org.lockspring.internal.report.OldestVersion;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.OldestVersion;
+import org.lockspring.internal.base.report.Reporter;
 
 /**
  * What kind of server a client is connected to.

@@ -33,8 +33,8 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 
 import static org.lockspring.mongodb.Expressions.call;
 import static org.lockspring.mongodb.Expressions.literal;

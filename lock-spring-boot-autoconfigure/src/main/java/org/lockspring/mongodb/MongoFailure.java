@@ -7,7 +7,7 @@ import com.mongodb.MongoServerException;
 import com.mongodb.MongoWriteConcernException;
 import com.mongodb.MongoException;
 import com.mongodb.MongoSecurityException;
-import org.lockspring.internal.report.OldestVersion;
+import org.lockspring.internal.base.report.OldestVersion;
 
 /** Whether a request to MongoDB can succeed later. */
 enum MongoFailure {

@@ -18,12 +18,12 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
-import org.lockspring.internal.PrivateMember;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
-import org.lockspring.internal.transaction.TransactionConflictException;
-import org.lockspring.internal.transaction.TransactionReports;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionConflictException;
+import org.lockspring.internal.base.transaction.TransactionReports;
+import org.lockspring.internal.base.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;

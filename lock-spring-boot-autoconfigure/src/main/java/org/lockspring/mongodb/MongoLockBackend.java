@@ -24,9 +24,9 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.TokenLimit;
-import org.lockspring.internal.RecentNames;
-import org.lockspring.internal.place.Places;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.name.RecentNames;
+import org.lockspring.internal.base.place.Places;
+import org.lockspring.internal.base.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.support.AopUtils;

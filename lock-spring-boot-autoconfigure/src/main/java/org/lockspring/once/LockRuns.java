@@ -26,9 +26,9 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.MethodCallback;
-import org.lockspring.internal.DeniableWork;
-import org.lockspring.internal.RepeatableWork;
-import org.lockspring.internal.jdbc.RunDatabase;
+import org.lockspring.internal.base.jdbc.RunDatabase;
+import org.lockspring.internal.base.work.DeniableWork;
+import org.lockspring.internal.base.work.RepeatableWork;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 

@@ -7,7 +7,7 @@ import org.lockspring.LockLease;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.MethodCallback;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.DeniableWork;
+import org.lockspring.internal.base.work.DeniableWork;
 
 /**
  * The work of one run.

@@ -17,7 +17,7 @@ import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.core.ReactiveLockTemplate;
-import org.lockspring.internal.WatchedCommits;
+import org.lockspring.internal.base.work.WatchedCommits;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;

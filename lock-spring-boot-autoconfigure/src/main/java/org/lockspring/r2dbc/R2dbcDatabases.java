@@ -10,7 +10,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.internal.Memo;
+import org.lockspring.internal.base.thread.Memo;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlText;

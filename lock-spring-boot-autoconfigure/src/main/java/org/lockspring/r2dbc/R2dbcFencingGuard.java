@@ -18,7 +18,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.base.thread.Timeouts;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.internal.LibraryThreads;
+import org.lockspring.internal.base.thread.LibraryThreads;
 
 /**
  * Runs a cleanup about once an hour. Public for the packages {@code jdbc} and

@@ -18,11 +18,11 @@ import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.Timeouts;
-import org.lockspring.internal.transaction.CheckingGuard;
-import org.lockspring.internal.transaction.OpenClaim;
-import org.lockspring.internal.transaction.TerminableClaim;
-import org.lockspring.internal.transaction.TransactionCallbacks;
+import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.base.transaction.CheckingGuard;
+import org.lockspring.internal.base.transaction.OpenClaim;
+import org.lockspring.internal.base.transaction.TerminableClaim;
+import org.lockspring.internal.base.transaction.TransactionCallbacks;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 

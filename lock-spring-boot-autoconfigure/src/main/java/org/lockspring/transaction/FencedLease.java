@@ -15,12 +15,12 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.TransactionConflict;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.transaction.TerminationState;
-import org.lockspring.internal.transaction.TransactionReports;
-import org.lockspring.internal.transaction.TransactionState;
+import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.transaction.TerminationState;
+import org.lockspring.internal.base.transaction.TransactionReports;
+import org.lockspring.internal.base.transaction.TransactionState;
 
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionExecution;

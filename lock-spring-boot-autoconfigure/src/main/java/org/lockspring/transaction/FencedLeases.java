@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.transaction.TransactionCallbacks;
+import org.lockspring.internal.base.transaction.TransactionCallbacks;
 import org.springframework.transaction.TransactionExecution;
 
 /** The fenced leases among the callbacks of the current transaction. */

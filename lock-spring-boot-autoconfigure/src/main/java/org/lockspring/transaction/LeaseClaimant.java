@@ -5,9 +5,9 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.report.TerminationObserver;
-import org.lockspring.internal.transaction.CheckingGuard;
-import org.lockspring.internal.transaction.Claimant;
+import org.lockspring.internal.base.report.TerminationObserver;
+import org.lockspring.internal.base.transaction.CheckingGuard;
+import org.lockspring.internal.base.transaction.Claimant;
 
 /**
  * A lease as the guards of one transaction see it.

@@ -13,7 +13,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.SoleTransaction;
+import org.lockspring.internal.base.work.SoleTransaction;
 
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.transaction.TransactionCallbacks;
+import org.lockspring.internal.base.transaction.TransactionCallbacks;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 

@@ -10,9 +10,9 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.WorkAlreadyDoneException;
-import org.lockspring.internal.TransactionConflict;
+import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.report.AlreadyLogged;
 import org.lockspring.internal.http.BusyProblem;
-import org.lockspring.internal.report.AlreadyLogged;
 
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;

@@ -24,8 +24,8 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.internal.LibraryTimer;
-import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.base.thread.LibraryTimer;
+import org.lockspring.internal.base.thread.Timeouts;
 
 /**
  * One session of ZooKeeper's client. Its nodes end with it. ZooKeeper carries out the

@@ -3,10 +3,10 @@ package org.lockspring.annotation;
 import java.util.List;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.annotation.LockedMethods;
-import org.lockspring.annotation.SubmissionPlanner;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.internal.aop.method.LockedMethods;
+import org.lockspring.internal.submission.SubmissionPlanner;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;

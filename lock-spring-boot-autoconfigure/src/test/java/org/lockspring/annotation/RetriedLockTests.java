@@ -22,6 +22,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.aop.call.RetryInterceptor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ContextConsumer;

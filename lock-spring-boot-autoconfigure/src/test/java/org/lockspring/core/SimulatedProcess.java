@@ -17,7 +17,7 @@ import org.lockspring.internal.base.line.Hold;
 import org.lockspring.internal.base.line.Holder;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Rules;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 
 /**
  * One process, which runs the real engine. It provides the clock, the timer and the

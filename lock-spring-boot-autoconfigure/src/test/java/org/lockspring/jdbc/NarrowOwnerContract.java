@@ -28,7 +28,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.keys.SubmissionLabels;
+import org.lockspring.internal.submission.SubmissionLabels;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.springframework.core.io.ClassPathResource;

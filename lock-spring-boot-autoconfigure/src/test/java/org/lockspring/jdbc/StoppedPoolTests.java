@@ -23,7 +23,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.internal.jdbc.TerminationSettings;
+import org.lockspring.internal.base.jdbc.TerminationSettings;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MySqlServer;

@@ -9,7 +9,7 @@ import org.hibernate.event.spi.EventSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.mappings.Kind;
 import org.lockspring.mappings.Sample;
 import org.lockspring.testing.UsesServer;

@@ -22,12 +22,12 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
-import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.thread.Timeouts;
 import org.lockspring.internal.check.TraceSource.Search;
 import org.lockspring.internal.check.TraceSource.Trace;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.BeansException;

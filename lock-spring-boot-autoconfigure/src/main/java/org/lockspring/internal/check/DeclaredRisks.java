@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-import org.lockspring.internal.report.Declarations;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Declarations;
+import org.lockspring.internal.base.report.Risk;
 
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;

@@ -2,8 +2,8 @@ package org.lockspring.internal.check;
 
 import java.util.List;
 
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 import org.lockspring.web.FencedRequestFactory;
 import org.lockspring.web.ReactiveFencedConnector;
 

@@ -11,10 +11,10 @@ import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.NamedLockListener;
-import org.lockspring.internal.keys.KeyShapes;
-import org.lockspring.internal.keys.KeysInTwoStores;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.keys.KeyShapes;
+import org.lockspring.internal.base.keys.KeysInTwoStores;
+import org.lockspring.internal.base.lease.NamedLockListener;
+import org.lockspring.internal.base.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;

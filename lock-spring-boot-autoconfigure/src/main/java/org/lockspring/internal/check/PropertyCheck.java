@@ -3,7 +3,7 @@ package org.lockspring.internal.check;
 import java.util.List;
 
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;

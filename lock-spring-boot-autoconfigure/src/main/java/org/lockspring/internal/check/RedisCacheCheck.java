@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.annotation.RejectDuplicates;
-import org.lockspring.internal.CachedMethod;
-import org.lockspring.internal.LibraryThreads;
-import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.aop.method.CachedMethod;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.thread.LibraryThreads;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.DisposableBean;

@@ -14,7 +14,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.LockDefinitionValidator;
 import org.lockspring.core.LockBackends;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.runtime.SenderOnlyGuard;
+import org.lockspring.internal.guard.SenderOnlyGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.JdbcRunStore;

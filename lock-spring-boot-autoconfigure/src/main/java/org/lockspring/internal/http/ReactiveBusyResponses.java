@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.RefusalTranslator;
+import org.lockspring.internal.base.failure.RefusalTranslator;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

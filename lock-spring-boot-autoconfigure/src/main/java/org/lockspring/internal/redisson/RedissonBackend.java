@@ -21,8 +21,8 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.internal.LibraryThreads;
-import org.lockspring.internal.place.EntryPair;
+import org.lockspring.internal.base.place.EntryPair;
+import org.lockspring.internal.base.thread.LibraryThreads;
 import org.redisson.api.RedissonClient;
 
 /**

@@ -15,10 +15,10 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
-import org.lockspring.internal.LibraryThreads;
-import org.lockspring.internal.NamedLockListener;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.base.lease.NamedLockListener;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.thread.LibraryThreads;
 import org.redisson.RedissonObject;
 import org.redisson.api.RedissonClient;
 

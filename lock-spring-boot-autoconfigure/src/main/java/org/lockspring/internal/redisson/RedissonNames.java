@@ -12,7 +12,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LeaseEvent;
-import org.lockspring.internal.Permits;
+import org.lockspring.internal.base.name.Permits;
 
 import org.springframework.util.PatternMatchUtils;
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-import org.lockspring.internal.HostName;
+import org.lockspring.internal.base.name.HostName;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.MethodParameter;

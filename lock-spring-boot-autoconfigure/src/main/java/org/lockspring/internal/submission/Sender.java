@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.HostName;
+import org.lockspring.internal.base.name.HostName;
 
 import org.springframework.util.StringUtils;
 

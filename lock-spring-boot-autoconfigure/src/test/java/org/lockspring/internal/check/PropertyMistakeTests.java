@@ -19,7 +19,7 @@ import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.ReportedMistakes;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 
 import org.springframework.aot.AotDetector;

@@ -1,0 +1,7 @@
+/**
+ * Compares the keys of locks that do not exclude each other. No API.
+ */
+@NullMarked
+package org.lockspring.internal.base.keys;
+
+import org.jspecify.annotations.NullMarked;

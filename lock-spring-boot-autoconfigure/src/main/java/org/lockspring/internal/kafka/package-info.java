@@ -1,7 +1,0 @@
-/**
- * Keeps locks from losing the records of Spring Kafka's listeners.
- */
-@NullMarked
-package org.lockspring.internal.kafka;
-
-import org.jspecify.annotations.NullMarked;

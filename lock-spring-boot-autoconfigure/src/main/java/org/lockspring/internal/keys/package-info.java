@@ -1,7 +1,0 @@
-/**
- * Compares the keys of locks that do not exclude each other. No API.
- */
-@NullMarked
-package org.lockspring.internal.keys;
-
-import org.jspecify.annotations.NullMarked;
