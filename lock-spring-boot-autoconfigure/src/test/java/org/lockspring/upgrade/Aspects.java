@@ -30,6 +30,8 @@ final class Aspects {
 			case REPLACING -> new Replacing();
 			case REPEATING -> new Repeating();
 			case TENANT -> new Routing();
+			case NESTING -> new Nesting();
+			case EACH_TENANT -> new Looping();
 		};
 		aspect.script = script;
 		aspect.order = (definition.order() < 0) ? Ordered.LOWEST_PRECEDENCE : definition.order();
@@ -177,6 +179,48 @@ final class Aspects {
 		@AfterThrowing(DEPOSIT)
 		void clearAfterFailure() {
 			this.script.tenant.remove();
+		}
+
+	}
+
+	/** Keeps state during a call, and expects no {@link Error}. */
+	@Aspect
+	static class Nesting extends Counting {
+
+		@Before(DEPOSIT)
+		void enter() {
+			this.script.depth.incrementAndGet();
+		}
+
+		@AfterReturning(DEPOSIT)
+		void leave() {
+			this.script.depth.decrementAndGet();
+		}
+
+		@AfterThrowing(pointcut = DEPOSIT, throwing = "failure")
+		void leaveAfter(Exception failure) {
+			leave();
+		}
+
+	}
+
+	/** The outcome of the call is that of the second tenant. */
+	@Aspect
+	static class Looping extends Counting {
+
+		@Around(DEPOSIT)
+		Object loop(ProceedingJoinPoint method) throws Throwable {
+			SmallProgram.Outcome outcome = this.script.outcome;
+			try {
+				this.script.outcome = SmallProgram.Outcome.DONE;
+				method.proceed();
+				this.script.outcome = outcome;
+				this.script.tenant.set("north");
+				return method.proceed();
+			}
+			finally {
+				this.script.tenant.remove();
+			}
 		}
 
 	}

@@ -58,6 +58,16 @@ record Difference(SmallProgram program, Release release, int step, Map<Release, 
 		return facts;
 	}
 
+	/** Return a fact that differs, with "more" or "less" in front of a count. */
+	String change(String fact) {
+		if (fact.matches("start|result|row .*|cache|tenant")) {
+			return fact;
+		}
+		int growth = Integer.parseInt(now().getOrDefault(fact, "0"))
+				- Integer.parseInt(before().getOrDefault(fact, "0"));
+		return ((growth > 0) ? "more " : "less ") + fact;
+	}
+
 	boolean isOnly(String pattern) {
 		return facts().stream().allMatch((fact) -> fact.matches(pattern));
 	}
@@ -106,12 +116,23 @@ record Difference(SmallProgram program, Release release, int step, Map<Release, 
 		return was("method", "0") && was("result", REFUSALS);
 	}
 
-	/**
-	 * Return whether the caller learns of a refusal, and no advice has seen a success.
-	 */
+	/** Return whether the caller learns of a refusal, and no mail is sent. */
 	boolean isRefused() {
-		return isNow("method", "0") && isNow("result", REFUSALS)
-				&& now().keySet().stream().noneMatch((fact) -> fact.startsWith("success"));
+		return isNow("method", "0") && isNow("result", REFUSALS) && hasNo("success mail");
+	}
+
+	/** Return whether the call, or its retry, may have been refused behind advice. */
+	boolean isRefusedLate() {
+		return this.program.hasOuterAdvice() && (isRefused() || repeatsSingleRun()
+				|| (this.program.isOnce() && call().outcome() == Outcome.OVERTAKEN));
+	}
+
+	boolean hasNo(String prefix) {
+		return now().keySet().stream().allMatch((fact) -> !fact.startsWith(prefix) || isNow(fact, "0"));
+	}
+
+	boolean hasRunBefore() {
+		return this.later.stream().limit(this.step).anyMatch((seen) -> !seen.getOrDefault("method", "0").equals("0"));
 	}
 
 	boolean storesNothing() {

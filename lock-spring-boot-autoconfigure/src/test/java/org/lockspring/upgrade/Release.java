@@ -49,6 +49,8 @@ record Release(int number, String commit) {
 
 	static final Release FOURTH = ALL.get(3);
 
+	static final Release FIFTH = ALL.get(4);
+
 	/** The classes of the library under test. */
 	static final Path CURRENT = Path
 		.of(URI.create(LockRequest.class.getProtectionDomain().getCodeSource().getLocation().toString()));

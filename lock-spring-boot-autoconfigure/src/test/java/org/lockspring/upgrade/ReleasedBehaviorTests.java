@@ -47,6 +47,11 @@ class ReleasedBehaviorTests {
 			"JPA_IDLE_INTERCEPTOR TRANSACTIONAL: STALE", "JDBC CLOSED_ON_DESTROY: DONE",
 			"REDIS EFFICIENCY CLOSED_ON_DESTROY: DONE");
 
+	/** Programs whose aspects the fifth release ended with an {@link Error}. */
+	private static final List<String> BROKEN_BY_FIFTH = List.of("ONCE SKIP CIRCUIT_BREAKER: DONE DONE",
+			"ONCE SKIP TENANT@0 NESTING@ AROUND@: DONE DONE", "ONCE SKIP EACH_TENANT@0: FAILED DONE DONE",
+			"TRANSACTION ONCE SKIP TIMED AROUND@: DONE+BUSY DONE DONE DONE+BUSY");
+
 	private static final List<Release> RELEASES = Release.since(3);
 
 	private static final long SEED = Repetitions.seed("upgrade.seed", 1);
@@ -59,6 +64,7 @@ class ReleasedBehaviorTests {
 	@BeforeAll
 	static void runPrograms(@TempDir Path folder) throws IOException {
 		BROKEN_BY_FOURTH.stream().map(SmallProgram::parse).forEach(programs::add);
+		BROKEN_BY_FIFTH.stream().map(SmallProgram::parse).forEach(programs::add);
 		programs.addAll(SmallPrograms.generate(SEED, Repetitions.count("upgrade.programs", 40, 100)));
 		Path list = Files.write(folder.resolve("programs"), programs.stream().map(SmallProgram::toString).toList());
 		Path classes = Release.THIRD.compile(sources(folder));
@@ -108,7 +114,8 @@ class ReleasedBehaviorTests {
 		System.out.printf("Upgrade: seed %d, %d programs, %d calls, %d differences, %d unexplained%n", SEED,
 				programs.size(), calls, differences.size(), unexplained.size());
 		unexplained.forEach(System.out::println);
-		assertThat(calls).as("most programs start").isGreaterThan(3L * (programs.size() - BROKEN_BY_FOURTH.size()));
+		assertThat(calls).as("most programs start")
+			.isGreaterThan(3L * (programs.size() - BROKEN_BY_FOURTH.size() - BROKEN_BY_FIFTH.size()));
 		assertThat(unexplained.stream().limit(10)).as("seed %d", SEED).isEmpty();
 	}
 
@@ -117,6 +124,13 @@ class ReleasedBehaviorTests {
 	@FieldSource("BROKEN_BY_FOURTH")
 	void breakOfTheFourthReleaseIsFound(String program) {
 		assertThat(compare(BROKEN_BY_FOURTH.indexOf(program), Release.THIRD, Release.FOURTH.jar()))
+			.anyMatch((difference) -> !Correction.explain(difference));
+	}
+
+	@ParameterizedTest
+	@FieldSource("BROKEN_BY_FIFTH")
+	void breakOfTheFifthReleaseIsFound(String program) {
+		assertThat(compare(programs.indexOf(SmallProgram.parse(program)), Release.FOURTH, Release.FIFTH.jar()))
 			.anyMatch((difference) -> !Correction.explain(difference));
 	}
 

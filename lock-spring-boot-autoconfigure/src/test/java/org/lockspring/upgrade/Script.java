@@ -2,6 +2,7 @@ package org.lockspring.upgrade;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import org.lockspring.upgrade.SmallProgram.Outcome;
 
@@ -14,6 +15,9 @@ public final class Script {
 	final Map<String, Integer> counts = new ConcurrentHashMap<>();
 
 	final ThreadLocal<String> tenant = new ThreadLocal<>();
+
+	/** How often an aspect has started in this call without ending. */
+	final AtomicInteger depth = new AtomicInteger();
 
 	volatile Outcome outcome = Outcome.DONE;
 

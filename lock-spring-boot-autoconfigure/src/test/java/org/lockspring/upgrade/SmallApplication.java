@@ -25,7 +25,6 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.upgrade.SmallProgram.Backend;
 import org.lockspring.upgrade.SmallProgram.Data;
 import org.lockspring.upgrade.SmallProgram.Holder;
-import org.lockspring.upgrade.SmallProgram.Kind;
 import org.lockspring.upgrade.SmallProgram.Lock;
 import org.lockspring.upgrade.SmallProgram.Option;
 
@@ -74,7 +73,7 @@ final class SmallApplication implements AutoCloseable {
 
 	SmallApplication(SmallProgram program) {
 		this.program = program;
-		for (String tenant : program.has(Kind.TENANT) ? List.of("south", "north") : List.of("south")) {
+		for (String tenant : program.isRouted() ? List.of("south", "north") : List.of("south")) {
 			DataSource database = new DriverManagerDataSource(
 					"jdbc:h2:mem:%s-%s;DB_CLOSE_DELAY=-1".formatted(this.name, tenant));
 			for (String table : List.of("lock", "fence", "run")) {
@@ -158,6 +157,7 @@ final class SmallApplication implements AutoCloseable {
 			case CACHE_PUT, CACHE_EVICT, CACHEABLE -> List.of(Caching.class);
 			case SPRING_RETRY -> List.of(SpringRetry.class);
 			case CORE_RETRY -> List.of(CoreRetry.class);
+			case CIRCUIT_BREAKER, TIMED -> List.of(RealAspects.class);
 			case VALIDATED -> List.of(MethodValidationPostProcessor.class);
 			default -> List.of();
 		};
@@ -165,7 +165,7 @@ final class SmallApplication implements AutoCloseable {
 
 	private DataSource dataSource() {
 		DataSource south = this.databases.get("south").getDataSource();
-		if (!this.program.has(Kind.TENANT)) {
+		if (!this.program.isRouted()) {
 			return south;
 		}
 		AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {

@@ -42,6 +42,10 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 		return this.aspects.stream().anyMatch((aspect) -> aspect.kind() == kind);
 	}
 
+	boolean isRouted() {
+		return has(Kind.TENANT) || has(Kind.EACH_TENANT);
+	}
+
 	boolean isOnce() {
 		return Set.of(Lock.ONCE, Lock.PERIODIC, Lock.AT_MOST_ONCE).contains(this.lock);
 	}
@@ -70,7 +74,8 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 
 	/** Return whether advice may lie between the lock and the library's transaction. */
 	boolean hasOuterAdvice() {
-		return hasLateLock() && (has(Option.SPRING_RETRY)
+		return hasLateLock() && (has(Option.SPRING_RETRY) || has(Option.CIRCUIT_BREAKER)
+				|| (has(Option.TIMED) && !has(Option.TRANSACTIONAL))
 				|| this.aspects.stream().anyMatch((aspect) -> aspect.order() >= 0 || !has(Option.TRANSACTIONAL)));
 	}
 
@@ -199,6 +204,10 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 
 		CORE_RETRY("@org.springframework.resilience.annotation.Retryable(maxRetries = 2, delay = 1)"),
 
+		CIRCUIT_BREAKER("@io.github.resilience4j.circuitbreaker.annotation.CircuitBreaker(name = \"account\")"),
+
+		TIMED("@io.micrometer.core.annotation.Timed(\"deposit\")"),
+
 		VALIDATED("");
 
 		private final String annotation;
@@ -212,7 +221,8 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 	/** The names of the classes in {@link Aspects}. */
 	enum Kind {
 
-		BEFORE, AFTER, AFTER_RETURNING, AFTER_THROWING, AROUND, SWALLOWING, TRANSLATING, REPLACING, REPEATING, TENANT
+		BEFORE, AFTER, AFTER_RETURNING, AFTER_THROWING, AROUND, SWALLOWING, TRANSLATING, REPLACING, REPEATING, TENANT,
+		NESTING, EACH_TENANT
 
 	}
 

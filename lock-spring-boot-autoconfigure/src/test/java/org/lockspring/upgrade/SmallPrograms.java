@@ -44,8 +44,9 @@ final class SmallPrograms {
 		if (oneIn(4)) {
 			options.add(any(Option.SPRING_RETRY, Option.CORE_RETRY));
 		}
+		Stream.of(Option.CIRCUIT_BREAKER, Option.TIMED).filter((option) -> oneIn(6)).forEach(options::add);
 		List<Aspect> aspects = Stream.of(Kind.values())
-			.filter((kind) -> oneIn(7))
+			.filter((kind) -> kind != Kind.EACH_TENANT && oneIn(7))
 			.map((kind) -> new Aspect(kind, any(0, 1000, -1)))
 			.toList();
 		Data data = oneIn(6) ? any(Data.values()) : Data.SQL;

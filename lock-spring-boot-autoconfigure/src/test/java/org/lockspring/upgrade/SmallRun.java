@@ -10,7 +10,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import org.lockspring.LockNotAcquiredException;
@@ -42,6 +48,8 @@ import org.springframework.util.ReflectionUtils;
  * can see after its start, after each call, and after a restart.
  */
 final class SmallRun {
+
+	private static final int PERMITS = 50;
 
 	private final List<Map<String, String>> steps = new ArrayList<>();
 
@@ -97,6 +105,8 @@ final class SmallRun {
 	private Map<String, String> observe(Call call) {
 		Script script = this.application.script;
 		script.counts.clear();
+		script.depth.set(0);
+		resetRealAspects();
 		script.outcome = call.outcome();
 		Supplier<String> deposit = () -> request(call.outcome());
 		Map<String, String> seen = new TreeMap<>();
@@ -107,12 +117,52 @@ final class SmallRun {
 		else {
 			seen.put("result", call.busy() ? whileBusy(deposit) : deposit.get());
 			script.counts.forEach((event, count) -> seen.put(event, count.toString()));
+			observeRealAspects(seen);
 		}
+		seen.put("leaked state", script.depth.toString());
 		seen.put("tenant", String.valueOf(script.tenant.get()));
 		seen.put("cache", new TreeMap<>(this.cache.getNativeCache()).values().toString());
 		this.application.databases.forEach((name, database) -> seen.put("row " + name,
 				database.queryForObject("SELECT balance || secret FROM account", String.class)));
 		return seen;
+	}
+
+	/** Each call meets a half-open breaker that has permits for all its attempts. */
+	private void resetRealAspects() {
+		this.context.getBeanProvider(MeterRegistry.class).ifAvailable(MeterRegistry::clear);
+		if (this.program.has(Option.CIRCUIT_BREAKER)) {
+			this.context.getBean(CircuitBreakerRegistry.class).remove("account");
+			breaker().transitionToOpenState();
+			breaker().transitionToHalfOpenState();
+		}
+	}
+
+	private CircuitBreaker breaker() {
+		return this.context.getBean(CircuitBreakerRegistry.class)
+			.circuitBreaker("account",
+					CircuitBreakerConfig.custom().permittedNumberOfCallsInHalfOpenState(PERMITS).build());
+	}
+
+	private void observeRealAspects(Map<String, String> seen) {
+		Map<String, Long> counts = new TreeMap<>();
+		if (this.program.has(Option.TIMED)) {
+			for (Timer timer : this.context.getBean(MeterRegistry.class).find("deposit").timers()) {
+				String exception = timer.getId().getTag("exception");
+				counts.put(
+						"none".equals(exception) ? "success timer"
+								: (exception.endsWith("Exception") ? "failure timer " : "leaked ") + exception,
+						timer.count());
+			}
+		}
+		if (this.program.has(Option.CIRCUIT_BREAKER)) {
+			CircuitBreaker.Metrics calls = breaker().getMetrics();
+			counts.put("success breaker", (long) calls.getNumberOfSuccessfulCalls());
+			counts.put("failure breaker", (long) calls.getNumberOfFailedCalls());
+			long left = IntStream.range(0, PERMITS).filter((permit) -> breaker().tryAcquirePermission()).count();
+			counts.put("leaked permits", PERMITS - left - calls.getNumberOfBufferedCalls());
+		}
+		counts.values().removeIf((count) -> count == 0);
+		counts.forEach((fact, count) -> seen.put(fact, count.toString()));
 	}
 
 	/** A rival that finds the lock busy returns after the call. */
