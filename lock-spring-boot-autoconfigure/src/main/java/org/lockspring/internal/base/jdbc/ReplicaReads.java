@@ -17,6 +17,7 @@ import org.lockspring.LockMode;
 import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.thread.Memo;
 import org.lockspring.internal.base.transaction.OwnCallback;
 import org.lockspring.internal.base.transaction.TransactionReports;
 import org.lockspring.sql.LockTables;
@@ -33,7 +34,6 @@ import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Keeps the read-only transactions under a CORRECTNESS lock off read replicas, which may
@@ -50,7 +50,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 	public ReplicaReads(BeanFactory beanFactory) {
 		this.reporter = Reporter.of(beanFactory);
-		this.servers = new ReplicaServers(SingletonSupplier.of(() -> beanFactory.getBean(LockTables.class)));
+		this.servers = new ReplicaServers(Memo.of(() -> beanFactory.getBean(LockTables.class)));
 	}
 
 	@Override
