@@ -100,7 +100,7 @@ class ArchitectureTests {
 	private static final Set<String> ASSEMBLED = Set.of("internal.pool", "internal.guard", "internal.election",
 			"internal.commit", "internal.tls");
 
-	/** The packages of layer 0 below internal.base. */
+	/** The packages of layer 0 below internal. */
 	private static final String SHARED = "shared";
 
 	private static final String GATE = "internal.base.gate";
@@ -518,7 +518,7 @@ class ArchitectureTests {
 			.layer(SHARED)
 			.definedBy(Stream
 				.of("", ".base", ".base.thread", ".base.lease", ".base.work", ".base.failure", ".base.reflection",
-						".base.name")
+						".base.name", ".transaction")
 				.map((name) -> ROOT + ".internal" + name)
 				.toArray(String[]::new))
 			.layer("weaving")

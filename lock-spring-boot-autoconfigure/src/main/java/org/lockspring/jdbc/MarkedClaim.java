@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
 import org.lockspring.internal.base.transaction.Claimant;
-import org.lockspring.internal.base.transaction.OpenClaim;
 import org.lockspring.internal.base.transaction.TerminableClaim;
+import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.sql.FenceClaim;
 
 /**

@@ -20,9 +20,9 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.base.thread.Timeouts;
 import org.lockspring.internal.base.transaction.CheckingGuard;
-import org.lockspring.internal.base.transaction.OpenClaim;
 import org.lockspring.internal.base.transaction.TerminableClaim;
 import org.lockspring.internal.base.transaction.TransactionCallbacks;
+import org.lockspring.internal.transaction.OpenClaim;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 

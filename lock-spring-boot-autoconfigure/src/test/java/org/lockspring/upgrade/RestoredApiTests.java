@@ -3,6 +3,7 @@ package org.lockspring.upgrade;
 import java.time.Duration;
 
 import io.etcd.jetcd.Client;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
@@ -66,6 +67,17 @@ class RestoredApiTests {
 			assertThat(context.getBean("lockSettings")).isEqualTo("theirs");
 			assertThat(context).hasSingleBean(LockTemplate.class).doesNotHaveBean("lockRegistry");
 		});
+	}
+
+	@Test
+	@Tag("extended")
+	void beansKeepTheNamesThatTheirClassesHad() {
+		this.contextRunner.run((context) -> assertThat(context).hasBean("org.lockspring.autoconfigure.KafkaProtection")
+			.hasBean("org.lockspring.internal.runtime.KafkaProtection")
+			.hasBean("org.lockspring.internal.runtime.RabbitProtection")
+			.hasBean("org.lockspring.internal.runtime.JmsProtection")
+			.hasBean("org.lockspring.annotation.RetryPostProcessor")
+			.hasBean("org.lockspring.annotation.LastAdvicePostProcessor"));
 	}
 
 	@Test

@@ -5,6 +5,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.transaction.OpenClaim;
 
 /** A fencing guard that offers the transaction fence more than the public interface. */
 public interface CheckingGuard {

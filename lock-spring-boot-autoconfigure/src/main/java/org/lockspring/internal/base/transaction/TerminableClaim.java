@@ -1,5 +1,7 @@
 package org.lockspring.internal.base.transaction;
 
+import org.lockspring.internal.transaction.OpenClaim;
+
 /**
  * The claim of a {@link TerminableTransaction}. Another transaction that commits under it
  * must first keep successors from ending it, and then repeat it. Otherwise, a successor

@@ -1,4 +1,4 @@
-package org.lockspring.internal.base.transaction;
+package org.lockspring.internal.transaction;
 
 /** Repeats the claim of an open transaction, and knows how that transaction reads. */
 public interface OpenClaim extends Runnable {
