@@ -74,6 +74,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 @UsesServer("h2")
 class RefusedAdviceTests {
 
+	@SuppressWarnings("UnnecessaryLambda") // shorter than a method reference
 	private static final Runnable NOTHING = () -> {
 	};
 
