@@ -25,6 +25,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 /** What can be observed about the database of a {@link JdbcRunStore}. */
 final class JdbcRunDatabase implements RunDatabase {
 
+	/** The name and the period. */
+	private static final int KEY_COLUMNS = 2;
+
 	private final DataSource dataSource;
 
 	private final DeclaredTransactions transactions;
@@ -77,7 +80,8 @@ final class JdbcRunDatabase implements RunDatabase {
 				var unused = this.transactions.returnConnections();
 				JdbcSession session = this.table.get().session();
 				String name = TableKind.RUN.name(session.database().tables());
-				this.severalTables = session.withConnection((connection) -> TableLookup.isAmbiguous(connection, name));
+				this.severalTables = session
+					.withConnection((connection) -> TableLookup.isAmbiguous(connection, name, KEY_COLUMNS));
 			}
 			return this.severalTables;
 		}

@@ -40,11 +40,17 @@ class TenantSchemaTests {
 		try (Connection connection = engine.freshDatabase().getConnection()) {
 			JdbcTemplate jdbc = DatabaseFixture.on(connection);
 			jdbc.execute("CREATE TABLE " + name + " (id INT PRIMARY KEY)");
-			assertThat(TableLookup.isAmbiguous(connection, name)).isFalse();
+			assertThat(TableLookup.isAmbiguous(connection, name, 1)).isFalse();
 			jdbc.execute("CREATE SCHEMA " + name);
 			jdbc.execute("CREATE TABLE " + name + "." + name + " (id INT PRIMARY KEY)");
-			assertThat(TableLookup.isAmbiguous(connection, name)).isTrue();
-			assertThat(TableLookup.isAmbiguous(connection, name + "." + name)).isFalse();
+			assertThat(TableLookup.isAmbiguous(connection, name, 1)).isTrue();
+			assertThat(TableLookup.isAmbiguous(connection, name + "." + name, 1)).isFalse();
+			// As with row-level security, or a view that selects the tenant's rows
+			jdbc.execute("CREATE TABLE " + name + "_rows (tenant INT, id INT, PRIMARY KEY (tenant, id))");
+			jdbc.execute("CREATE VIEW " + name + "_view AS SELECT id FROM " + name + "_rows");
+			assertThat(TableLookup.isAmbiguous(connection, name + "_rows", 1)).isTrue();
+			assertThat(TableLookup.isAmbiguous(connection, name + "_view", 1)).isTrue();
+			assertThat(TableLookup.isAmbiguous(connection, name + "_hidden", 1)).isTrue();
 		}
 	}
 

@@ -14,7 +14,7 @@ public interface RunDatabase {
 	 */
 	boolean mayRoute(Method method, Class<?> type);
 
-	/** Return {@code true} unless only one schema is known to have a table of runs. */
+	/** Return {@code true} unless all sessions are known to see the same runs. */
 	boolean mayHaveSeveralTables();
 
 	/**

@@ -38,19 +38,39 @@ public final class TableLookup {
 		}
 	}
 
-	/** Return whether a name stands for different tables in different schemas. */
-	public static boolean isAmbiguous(Connection connection, String table) throws SQLException {
-		if (table.contains(".")) {
-			return false;
-		}
+	/**
+	 * Return whether a name may stand for different rows in different sessions: if
+	 * several schemas have such a table, or its primary key has room for a tenant, as
+	 * row-level security needs it.
+	 * @param keyColumns the size of the primary key without a tenant
+	 */
+	public static boolean isAmbiguous(Connection connection, String table, int keyColumns) throws SQLException {
 		DatabaseMetaData database = connection.getMetaData();
-		try (ResultSet found = database.getTables(null, null, stored(database, table), null)) {
-			int tables = 0;
+		String stored = stored(database, table);
+		int dot = stored.indexOf('.');
+		String schema = (dot < 0) ? null : stored.substring(0, dot);
+		String catalog = database.supportsSchemasInDataManipulation() ? null : schema;
+		String name = stored.substring(dot + 1);
+		int tables = 0;
+		try (ResultSet found = database.getTables(catalog, schema, name, null)) {
 			while (tables < 2 && found.next()) {
-				tables += table.equalsIgnoreCase(found.getString("TABLE_NAME")) ? 1 : 0;
+				if (name.equalsIgnoreCase(found.getString("TABLE_NAME"))) {
+					tables++;
+					catalog = found.getString("TABLE_CAT");
+					schema = found.getString("TABLE_SCHEM");
+				}
 			}
-			return tables > 1;
 		}
+		if (tables != 1) {
+			return true;
+		}
+		int columns = 0;
+		try (ResultSet key = database.getPrimaryKeys(catalog, schema, name)) {
+			while (key.next()) {
+				columns++;
+			}
+		}
+		return columns != keyColumns;
 	}
 
 	private static String stored(DatabaseMetaData database, String table) throws SQLException {
