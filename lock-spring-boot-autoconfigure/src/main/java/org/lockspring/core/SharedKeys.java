@@ -1,7 +1,5 @@
 package org.lockspring.core;
 
-import java.util.Set;
-
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;

@@ -7,7 +7,6 @@ import java.util.stream.Stream;
 
 import jakarta.persistence.Entity;
 import jakarta.persistence.Version;
-import org.apache.commons.logging.Log;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
 import org.lockspring.internal.base.report.Reporter;

@@ -180,11 +180,10 @@ enum Correction {
 	DUPLICATE_STARTS_NO_ASPECT(Against.FIFTH, "less (entered|failure)",
 			(it) -> it.program().isOnce() && !it.program().isRouted() && it.isRefusedLate()),
 
-	/** It is found before the validation and the lock that follow those aspects. */
+	/** It is found before the lock that follows those aspects. */
 	DUPLICATE_IS_REFUSED_FIRST(Against.UP_TO_FIFTH, "result|less (success|.*authorization)",
 			(it) -> it.program().isOnce() && !it.program().isRouted() && it.program().hasOuterAdvice()
-					&& it.hasRunBefore()
-					&& (it.is(Outcome.INVALID) || (it.call().busy() && it.program().isLockedByTransaction()))
+					&& it.hasRunBefore() && it.call().busy() && it.program().isLockedByTransaction()
 					&& it.was("method", "0") && it.isRefused() && it.isNow("result", "null|WorkAlreadyDoneException")),
 
 	MONITORING_SEES_THE_SKIPPED_RESULT(Against.UP_TO_FIFTH, "more success (timer|breaker)",

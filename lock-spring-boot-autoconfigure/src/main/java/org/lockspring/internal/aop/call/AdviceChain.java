@@ -1,7 +1,6 @@
 package org.lockspring.internal.aop.call;
 
 import java.lang.reflect.Method;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

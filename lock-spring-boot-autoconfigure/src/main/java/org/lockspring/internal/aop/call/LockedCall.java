@@ -112,8 +112,8 @@ final class LockedCall {
 	}
 
 	private @Nullable Refusal refuseEarly(@Nullable Position here) {
-		return (this.once != null && this.path.transaction() != null && this.path.findsDuplicateAt(here))
-				? this.once.refuseEarly(this.outer.isEmpty() ? null : this.lease) : null;
+		return (this.once != null && this.path.transaction() != null && this.path.findsDuplicateAt(here)) ? this.once
+			.refuseEarly(this.outer.isEmpty() ? null : this.lease, () -> this.path.isValid(this.invocation)) : null;
 	}
 
 	private static @Nullable Object proceed(Position here, CallPath path, ProxyMethodInvocation invocation)

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
@@ -24,7 +25,6 @@ import org.lockspring.internal.base.report.Risk;
 import org.lockspring.internal.base.work.CurrentOnce;
 import org.lockspring.internal.base.work.DeniableWork;
 import org.lockspring.internal.base.work.RepeatableWork;
-import org.lockspring.internal.listener.delivery.Run;
 import org.lockspring.once.OnceJob;
 
 /** Applies {@code once} to one call: before its lock, under it, and at its end. */
@@ -102,10 +102,11 @@ final class OnceCall {
 	 * Look for a duplicate before advice starts, unless that may choose the database. It
 	 * is only a shortcut: {@link #run} decides about every call that passes.
 	 * @param lease {@code null} if the lock follows the advice
+	 * @param valid whether the arguments would pass their validation
 	 */
-	@Nullable Refusal refuseEarly(@Nullable LockLease lease) {
+	@Nullable Refusal refuseEarly(@Nullable LockLease lease, BooleanSupplier valid) {
 		if (this.job == null) {
-			return (this.lock.onBusy() == OnBusy.SKIP) ? disabled() : null;
+			return (this.lock.onBusy() == OnBusy.SKIP && valid.getAsBoolean()) ? disabled() : null;
 		}
 		OnceCalls calls = this.beans.once();
 		RunDatabase database = calls.onlyDatabase(this.method);
@@ -122,7 +123,8 @@ final class OnceCall {
 				this.admitted = true;
 			}
 			LockRun run = RunDatabase.findDone(calls.runs(), this.lock.request().key(), this.job);
-			return (run != null && !database.mayHaveSeveralTables()) ? duplicate(run, lease) : null;
+			return (run != null && !database.mayHaveSeveralTables() && valid.getAsBoolean()) ? duplicate(run, lease)
+					: null;
 		}
 		catch (RuntimeException ex) {
 			if (joins) {

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.internal.aop.method.LockedMethod;
@@ -127,6 +129,24 @@ public record CallPath(@Nullable Position lock, @Nullable Position subscription,
 			spares |= step.role().mistakesDuplicates();
 		}
 		return spares && Objects.equals(first, position);
+	}
+
+	/**
+	 * Return whether the validation outside of the transaction would let a call through.
+	 * If not, it must fail there, even as a duplicate.
+	 */
+	public boolean isValid(MethodInvocation call) {
+		for (Step step : this.outside) {
+			if (step.role() == AdviceRole.ARGUMENT_VALIDATION || step.role() == AdviceRole.RESULT_VALIDATION) {
+				try {
+					((MethodInterceptor) step.advisor().getAdvice()).invoke(new Returned(call, null));
+				}
+				catch (Throwable ex) {
+					return false;
+				}
+			}
+		}
+		return true;
 	}
 
 	/** Return the step that a position follows, if it is one of these. */

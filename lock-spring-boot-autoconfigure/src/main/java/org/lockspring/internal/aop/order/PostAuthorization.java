@@ -1,7 +1,5 @@
 package org.lockspring.internal.aop.order;
 
-import java.lang.reflect.AccessibleObject;
-import java.lang.reflect.Method;
 import java.util.stream.Stream;
 
 import org.aopalliance.intercept.MethodInterceptor;
@@ -53,36 +51,6 @@ public final class PostAuthorization {
 
 		@PostFilter("true")
 		Object filtered();
-
-	}
-
-	/** A call that has its result already. */
-	private record Returned(MethodInvocation call, @Nullable Object result) implements MethodInvocation {
-
-		@Override
-		public @Nullable Object proceed() {
-			return this.result;
-		}
-
-		@Override
-		public Method getMethod() {
-			return this.call.getMethod();
-		}
-
-		@Override
-		public @Nullable Object[] getArguments() {
-			return this.call.getArguments();
-		}
-
-		@Override
-		public @Nullable Object getThis() {
-			return this.call.getThis();
-		}
-
-		@Override
-		public AccessibleObject getStaticPart() {
-			return this.call.getStaticPart();
-		}
 
 	}
 
