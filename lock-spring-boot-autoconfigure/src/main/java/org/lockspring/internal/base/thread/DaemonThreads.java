@@ -1,9 +1,10 @@
 package org.lockspring.internal.base.thread;
 
+import java.lang.ref.WeakReference;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.Set;
-import java.util.WeakHashMap;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
@@ -19,7 +20,8 @@ final class DaemonThreads implements ThreadFactory {
 
 	private final @Nullable ClassLoader classLoader;
 
-	private final Set<Thread> created = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+	/** Without a lock, for which a starved virtual thread could queue ahead of others. */
+	private final Queue<WeakReference<Thread>> created = new ConcurrentLinkedQueue<>();
 
 	DaemonThreads(String name, @Nullable ClassLoader classLoader) {
 		this.name = name;
@@ -31,7 +33,8 @@ final class DaemonThreads implements ThreadFactory {
 		Thread thread = new Thread(null, worker, this.name, 0, false);
 		thread.setDaemon(true);
 		thread.setContextClassLoader(this.classLoader);
-		this.created.add(thread);
+		this.created.removeIf((earlier) -> earlier.refersTo(null));
+		this.created.add(new WeakReference<>(thread));
 		return thread;
 	}
 
@@ -42,8 +45,9 @@ final class DaemonThreads implements ThreadFactory {
 	void awaitEnd(Duration timeout) {
 		long deadline = System.nanoTime() + timeout.toNanos();
 		try {
-			for (Thread thread : this.created.toArray(new Thread[0])) {
-				if (!thread.equals(Thread.currentThread())) {
+			for (WeakReference<Thread> reference : List.copyOf(this.created)) {
+				Thread thread = reference.get();
+				if (thread != null && !thread.equals(Thread.currentThread())) {
 					TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
 				}
 			}

@@ -100,6 +100,29 @@ class LibraryTimerTests {
 		})).succeedsWithin(PATIENCE);
 	}
 
+	/** A monitor that chooses it as the next owner would block the other callers. */
+	@Test
+	@EnabledForJreRange(min = JRE.JAVA_21)
+	void starvedVirtualThreadKeepsNobodyFromCreatingAThread() {
+		Executor virtual = new VirtualThreadTaskExecutor();
+		DaemonThreads threads = new DaemonThreads("unstarted", null);
+		long start = System.nanoTime();
+		Runnable creating = () -> {
+			while (System.nanoTime() - start < Duration.ofSeconds(1).toNanos()) {
+				var unused = threads.newThread(Thread::onSpinWait);
+			}
+		};
+		CompletableFuture<?>[] callers = new CompletableFuture<?>[3];
+		for (int i = 0; i < callers.length; i++) {
+			callers[i] = CompletableFuture.runAsync(creating, (task) -> new Thread(task).start());
+		}
+		virtual.execute(creating);
+		for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+			virtual.execute(() -> untilTheEnd(Thread::onSpinWait));
+		}
+		assertThat(CompletableFuture.allOf(callers)).succeedsWithin(PATIENCE);
+	}
+
 	private void untilTheEnd(Runnable step) {
 		while (!this.end.isDone()) {
 			step.run();
