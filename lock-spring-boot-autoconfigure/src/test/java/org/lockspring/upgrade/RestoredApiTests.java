@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockEtcdProperties;
 import org.lockspring.autoconfigure.LockProperties;
@@ -72,12 +73,13 @@ class RestoredApiTests {
 	@Test
 	@Tag("extended")
 	void beansKeepTheNamesThatTheirClassesHad() {
-		this.contextRunner.run((context) -> assertThat(context).hasBean("org.lockspring.autoconfigure.KafkaProtection")
-			.hasBean("org.lockspring.internal.runtime.KafkaProtection")
-			.hasBean("org.lockspring.internal.runtime.RabbitProtection")
-			.hasBean("org.lockspring.internal.runtime.JmsProtection")
-			.hasBean("org.lockspring.annotation.RetryPostProcessor")
-			.hasBean("org.lockspring.annotation.LastAdvicePostProcessor"));
+		this.contextRunner.withConfiguration(AutoConfigurations.of(LockAnnotationAutoConfiguration.class))
+			.run((context) -> assertThat(context).hasBean("org.lockspring.autoconfigure.KafkaProtection")
+				.hasBean("org.lockspring.internal.runtime.KafkaProtection")
+				.hasBean("org.lockspring.internal.runtime.RabbitProtection")
+				.hasBean("org.lockspring.internal.runtime.JmsProtection")
+				.hasBean("org.lockspring.annotation.RetryPostProcessor")
+				.hasBean("org.lockspring.annotation.LastAdvicePostProcessor"));
 	}
 
 	@Test
