@@ -18,6 +18,8 @@
 		<redisson.version>4.7.0</redisson.version>
 		<!-- How long all of it may take: 3m, 10m, 1h -->
 		<faults.duration>10m</faults.duration>
+		<!-- How long each run has faults; empty to fill the duration -->
+		<faults.length/>
 		<!-- Empty: a new one, which is printed -->
 		<faults.seed/>
 		<!-- Empty: all; else for example redis/worker-pause, or redis -->
@@ -158,6 +160,7 @@
 								<argument>-Xmx512m</argument>
 								<argument>-XX:+UseSerialGC</argument>
 								<argument>-Dfaults.duration=${faults.duration}</argument>
+								<argument>-Dfaults.length=${faults.length}</argument>
 								<argument>-Dfaults.seed=${faults.seed}</argument>
 								<argument>-Dfaults.only=${faults.only}</argument>
 								<argument>-Dfaults.directory=${project.build.directory}/faults</argument>

@@ -39,6 +39,10 @@ record Plan(List<Cell> cells, Duration length, boolean isSelection) {
 
 	static Plan of(Settings settings) {
 		List<Cell> all = RunFilter.matching(settings.only());
+		Duration fixed = settings.length();
+		if (fixed != null) {
+			return new Plan(RunOrder.of(all, settings.seed()), fixed, false);
+		}
 		Duration length = length(settings.duration(), all);
 		if (length.compareTo(SHORTEST) >= 0) {
 			return new Plan(RunOrder.of(all, settings.seed()), length, false);

@@ -35,6 +35,14 @@ class PlanTests {
 	}
 
 	@Test
+	void fixedLengthLeavesTheRestOfTheBudgetToASlowMachine() {
+		Settings settings = new Settings(Duration.ofHours(3), Duration.ofSeconds(8), 7, "", Path.of("x"));
+		assertThat(Plan.of(settings).length()).hasSeconds(8);
+		assertThat(Plan.of(settings).cells()).containsExactlyInAnyOrderElementsOf(Matrix.cells());
+		assertThat(settings.command()).contains("-Dfaults.length=8000ms");
+	}
+
+	@Test
 	void sameSeedSelectsTheSame() {
 		assertThat(plan("3m", 7)).isEqualTo(plan("3m", 7));
 		assertThat(plan("3m", 8).cells()).isNotEqualTo(plan("3m", 7).cells());
@@ -60,7 +68,7 @@ class PlanTests {
 	}
 
 	private static Plan plan(String duration, long seed) {
-		return Plan.of(new Settings(Duration.parse("PT" + duration), seed, "", Path.of("x")));
+		return Plan.of(new Settings(Duration.parse("PT" + duration), null, seed, "", Path.of("x")));
 	}
 
 }

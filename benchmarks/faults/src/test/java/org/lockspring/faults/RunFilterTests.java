@@ -33,7 +33,7 @@ class RunFilterTests {
 	}
 
 	private static Plan plan(String only) {
-		return Plan.of(new Settings(Duration.ofSeconds(1), 7, only, Path.of("unused")));
+		return Plan.of(new Settings(Duration.ofSeconds(1), null, 7, only, Path.of("unused")));
 	}
 
 }

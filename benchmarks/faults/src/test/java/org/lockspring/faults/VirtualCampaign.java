@@ -42,7 +42,7 @@ final class VirtualCampaign {
 	private long now = Long.MAX_VALUE - 1;
 
 	VirtualCampaign(int seconds, long seed, String only) {
-		Settings settings = new Settings(Duration.ofSeconds(seconds), seed, only, Path.of("unused"));
+		Settings settings = new Settings(Duration.ofSeconds(seconds), null, seed, only, Path.of("unused"));
 		this.plan = Plan.of(settings);
 		this.budget = new Budget(settings.duration(), () -> this.now);
 		this.progress = new Progress(this.plan.cells());
