@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockMode;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.lease.OccupiedLease;
@@ -86,13 +87,22 @@ public final class DeferredRelease
 	}
 
 	private void reportKept(ManagedLease lease, @Nullable String transaction) {
-		this.reporter.report(new Report(Risk.LOCK_INSIDE_TRANSACTION, false, TransactionReports.subject(transaction),
-				"a lock ends inside the open transaction, and is kept until that completes. Callers that wait for it "
-						+ "also occupy their connections: they can use up the connection pool, so the holder of "
-						+ "the lock finds no connection",
-				"Acquire the lock outside the transaction")
-			.named(transaction)
-			.underLock(lease.key()));
+		String problem = "a lock ends inside the open transaction, and is kept until that completes. Callers that wait for it "
+				+ "also occupy their connections: they can use up the connection pool, so the holder of "
+				+ "the lock finds no connection";
+		String remedy = "Acquire the lock outside the transaction";
+		// In CORRECTNESS, the claim refuses an old snapshot
+		if (lease.mode() == LockMode.EFFICIENCY) {
+			problem = "an EFFICIENCY lock does not prevent stale reads in a transaction that began before it. At "
+					+ "REPEATABLE READ, the default of MySQL and MariaDB, a transaction that has already read keeps its "
+					+ "old snapshot, so it can overwrite the previous holder's update. In addition, " + problem;
+			remedy += ", before it begins. To prevent only the stale read, use READ COMMITTED and read the data under "
+					+ "the lock, or use mode = CORRECTNESS, which refuses an old snapshot";
+		}
+		String subject = TransactionReports.subject(transaction);
+		this.reporter
+			.report(new Report(Risk.LOCK_INSIDE_TRANSACTION, false, subject, problem, remedy).named(transaction)
+				.underLock(lease.key()));
 	}
 
 	@Override

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +41,8 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.transaction.Client.Manager;
 import org.lockspring.transaction.Client.Options;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.Ordered;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.ConcurrencyFailureException;
@@ -962,6 +965,25 @@ abstract class TransactionFenceContract {
 			assertThat(CompletableFuture.allOf(all)).succeedsWithin(Duration.ofMinutes(3));
 			return null;
 		});
+	}
+
+	@Test
+	@Tag("extended")
+	@ExtendWith(OutputCaptureExtension.class)
+	void staleReadUnderAnEfficiencyLockIsReported(CapturedOutput output) {
+		Client client = client();
+		client.transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
+		client.transaction.executeWithoutResult((status) -> client.locks.execute(Client.REQUEST, (lease) -> true));
+		assertThat(output).contains("lock-inside-transaction").doesNotContain("stale read");
+
+		client.transaction.executeWithoutResult((status) -> {
+			client.balance();
+			elsewhere(() -> client.deposit(10));
+			int balance = client.locks.execute("k", (lease) -> client.balance());
+			assertThat(balance).isZero();
+		});
+		assertThat(output).contains("stale read", "old snapshot", "Acquire the lock outside the transaction",
+				"READ COMMITTED", "mode = CORRECTNESS");
 	}
 
 	@ParameterizedTest
