@@ -47,9 +47,8 @@ final class UnusableTableException extends BadSqlGrammarException {
 		}
 		return (this.location.isEmpty() ? "" : "The database is " + this.location + ". ") + switch (this.error) {
 			// PostgreSQL and Oracle hide a table from a user without rights
-			case MISSING_TABLE ->
-				"If the table exists, check that the database's user may use it and its schema. If not: "
-						+ table.creationRemedy(database);
+			case MISSING_TABLE -> "If the table exists, check that the database's user may use it and its schema. "
+					+ table.creationRemedy(database);
 			case DENIED -> "Grant SELECT, INSERT, UPDATE and DELETE on the table %s to the database's user"
 				.formatted(table.name(database.tables()));
 			default -> "Compare the table with: " + table.create(database);

@@ -30,6 +30,9 @@ public final class SqlDatabase {
 	// Neither a cast of PostgreSQL nor a part of a time
 	private static final Pattern PARAMETER = Pattern.compile("(?<![:\\w']):([a-z]\\w*)");
 
+	private static final String OTHER_SCHEMA = "If the table is in another schema, such as the default-schema of "
+			+ "Flyway or Liquibase, set lock.tables.schema to that schema. If it does not exist: ";
+
 	private final SqlDialect dialect;
 
 	private final LockTables tables;
@@ -90,6 +93,10 @@ public final class SqlDatabase {
 	 * @return a sentence that ends with the statement that creates it
 	 */
 	public String creationRemedy(String table, String property) {
+		return OTHER_SCHEMA + howToCreate(table, property);
+	}
+
+	private String howToCreate(String table, String property) {
 		if (this.tables.isCreated(table)) {
 			return "The library creates it only at startup, and only in the default database and schema. Run: "
 					+ createStatement(table);
@@ -107,7 +114,7 @@ public final class SqlDatabase {
 	 * @return a sentence that ends with the statement that creates it
 	 */
 	public String creationRemedy(String table) {
-		return withTools("Run: " + createStatement(table));
+		return OTHER_SCHEMA + withTools("Run: " + createStatement(table));
 	}
 
 	private String withTools(String remedy) {

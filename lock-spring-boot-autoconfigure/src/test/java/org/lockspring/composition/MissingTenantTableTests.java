@@ -49,7 +49,8 @@ class MissingTenantTableTests {
 				};
 				assertThat(call.get()).isOne();
 				String message = catchThrowable(() -> ThreadDataSources.as("north", call)).getMessage();
-				assertThat(message).contains(north.getUrl().replaceFirst(";.*", ""), table).doesNotContain("=always");
+				assertThat(message).contains(north.getUrl().replaceFirst(";.*", ""), table, "set lock.tables.schema")
+					.doesNotContain("=always");
 				new JdbcTemplate(north).execute(message.substring(message.indexOf("CREATE TABLE")));
 				assertThat(ThreadDataSources.as("north", call)).isEqualTo(2);
 			});

@@ -97,7 +97,8 @@ class TableNamesTests {
 	@CsvSource({ "lock.jdbc, lock_entry", "lock.fencing.jdbc, lock_fence", "lock.once, lock_run" })
 	void propertyOfOneTableOverridesThatOfAll(String prefix, String table, @TempDir Path folder) {
 		application(h2(folder), "jdbc").withPropertyValues(ALL, prefix + ".initializeSchema=embedded")
-			.run((context) -> assertThat(context).getFailure().hasMessageContaining("need the table " + table + ","));
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("need the table " + table + ",", "default-schema", "set lock.tables.schema"));
 		application(h2(folder), "jdbc")
 			.withPropertyValues("lock.tables.initialize=never", prefix + ".initialize-schema=always")
 			.run((context) -> assertThat(context).hasNotFailed());
@@ -107,7 +108,7 @@ class TableNamesTests {
 	void missingSchemaIsNamedAsTheReason(@TempDir Path folder) {
 		application(h2(folder), "jdbc").withPropertyValues(ALL, "lock.tables.schema=absent")
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("has refused to create it", "\"ABSENT\"")
+				.hasMessageContainingAll("set lock.tables.schema", "has refused to create it", "\"ABSENT\"")
 				.hasMessageNotContaining("=always"));
 	}
 

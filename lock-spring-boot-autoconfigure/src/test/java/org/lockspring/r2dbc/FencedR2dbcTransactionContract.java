@@ -221,7 +221,7 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 			for (ThrowingCallable use : List.<ThrowingCallable>of(other.verify()::block,
 					() -> other.claim(NAME, new FencingToken(1, "a")))) {
 				assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(use)
-					.withMessageContaining("CREATE TABLE IF NOT EXISTS absent_fence")
+					.withMessageContainingAll("set lock.tables.schema", "CREATE TABLE IF NOT EXISTS absent_fence")
 					.matches((ex) -> !ex.isRetryable());
 			}
 		}
