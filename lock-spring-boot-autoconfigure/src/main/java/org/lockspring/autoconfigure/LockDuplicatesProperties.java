@@ -14,20 +14,20 @@ import org.springframework.util.StringUtils;
 /**
  * The properties of {@code @RejectDuplicates}.
  *
- * @param busyMessage Text or message code with which a duplicate is rejected, unless its
- * annotation has another.
- * @param ignoredHeaders Further headers that differ between two clicks of one user. '*'
- * stands for any text.
- * @param ignoredCookies Further cookies that differ between two clicks of one user.
- * @param ignoredParameters Further parameters that differ between two clicks of one user.
- * They still count for a method that names them.
- * @param compareArguments Whether a small request takes a second lock, on its arguments.
- * It rejects equal arguments in other bytes, and the duplicates of requests to instances
- * of storage format 4.
- * @param rejectUnknownHolders Whether to reject equal arguments if the 'jdbc' table does
- * not tell who has sent them, because an instance of release 4 or 5 has written them to
- * an owner column of 64 characters. Users who share a principal or token can then count
- * as one.
+ * @param busyMessage Text or message code for a rejected duplicate, unless the annotation
+ * sets one.
+ * @param ignoredHeaders Additional headers to ignore when comparing requests. An asterisk
+ * matches any text.
+ * @param ignoredCookies Additional cookies to ignore when comparing requests.
+ * @param ignoredParameters Additional parameters to ignore when comparing requests,
+ * unless the method names them.
+ * @param compareArguments Whether a request of up to 64 KB takes a second lock, on its
+ * arguments. That rejects the same JSON in another order, and duplicates of requests to
+ * older instances whose library lacks this property.
+ * @param rejectUnknownHolders Whether to reject equal arguments whose sender an older
+ * instance has not recorded. Matters only during a rolling upgrade, if the column 'owner'
+ * of the 'jdbc' table is 64 characters wide. Users who share a principal or token can
+ * then count as one.
  */
 @ConfigurationProperties("lock.duplicates")
 record LockDuplicatesProperties(@Nullable String busyMessage, @DefaultValue List<String> ignoredHeaders,

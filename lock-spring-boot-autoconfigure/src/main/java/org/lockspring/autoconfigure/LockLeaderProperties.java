@@ -15,9 +15,9 @@ import org.springframework.util.StringUtils;
  * @param participation Whether this instance takes part in elections. With 'auto', it
  * stays out of those whose work it cannot do.
  * @param excluded Names of the elections that this instance stays out of.
- * @param firstElectionTimeout For how long after the start of an election calls wait for
- * its first result, from 0s to 1h.
- * @param checkListeners Whether to report a listener for which no election exists at
+ * @param firstElectionTimeout How long calls wait for an election's first result, counted
+ * from its start, from 0s to 1h.
+ * @param checkListeners Whether to report a leadership listener without an election at
  * startup.
  * @since 0.1.0
  */

@@ -140,7 +140,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * same process without releasing it in the store.
 	 * @param maxConsecutive Number of handovers after which other processes can acquire
 	 * the lock.
-	 * @param maxTime Time after which other processes can acquire the lock.
+	 * @param maxTime Duration of consecutive handovers after which other processes can
+	 * acquire the lock.
 	 */
 	public record HandOver(@DefaultValue("true") boolean enabled, @DefaultValue("1000") int maxConsecutive,
 			@DefaultValue("50ms") Duration maxTime) {
@@ -160,8 +161,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the mode EFFICIENCY.
 	 *
-	 * @param backend Backend that stores the locks, except 'transaction', which needs
-	 * CORRECTNESS. Defaults to the only available one.
+	 * @param backend Backend that stores the EFFICIENCY locks. Defaults to the only
+	 * available one.
 	 * @param onUnavailable What happens to a call when the store is unavailable. With
 	 * 'run', a method or callback runs without its EFFICIENCY locks, and a warning is
 	 * logged. 'acquire' still throws.
@@ -173,8 +174,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the mode CORRECTNESS.
 	 *
-	 * @param backend Backend that stores the locks and issues the fencing tokens.
-	 * Defaults to the only available one.
+	 * @param backend Backend that stores the CORRECTNESS locks and issues their fencing
+	 * tokens. Defaults to the only available one.
 	 * @param unmetAssumptions What happens when an assumption behind the locks does not
 	 * hold. With 'fail', even an advisory one stops the startup if annotated methods use
 	 * CORRECTNESS. With 'ignore', there is no warning and no DEGRADED health.
@@ -201,7 +202,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the checks of the assumptions behind the locks.
 	 *
-	 * @param interval Time between two checks. Zero means a single check at startup.
+	 * @param interval Time between checks of the locks' assumptions. Zero checks only at
+	 * startup.
 	 */
 	public record Assumptions(@DefaultValue("60s") Duration interval) {
 
@@ -212,9 +214,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 *
 	 * @param mode How the lock is added to annotated methods. A call on 'this' bypasses
 	 * the lock in the mode 'proxy', but not in the mode 'aspectj'.
-	 * @param order Order of the post-processor that adds the lock to a bean. A
-	 * post-processor with a larger order is applied later, so its interceptor is further
-	 * outside.
+	 * @param order Order of the post-processor that adds the lock to a bean. One with a
+	 * larger order adds its interceptor further outside.
 	 * @param selfInvocation What happens at startup if a class calls one of its own
 	 * annotated methods on 'this', so that the method runs without its lock.
 	 * 'lock.on-mistake=fail' turns 'warn' into 'fail'.
@@ -264,8 +265,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 *
 	 * @param enabled Whether to fence the transactions of MongoTransactionManager. Every
 	 * CORRECTNESS lock then claims its token in MongoDB too.
-	 * @param retention Time for which the document of a lock is kept after its last use.
-	 * It must be longer than any holder can stall.
+	 * @param retention How long a lock's document is kept after its last use. It must be
+	 * longer than any holder can stall.
 	 */
 	public record MongoDb(boolean enabled, @DefaultValue("7d") Duration retention) {
 
@@ -291,8 +292,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 *
 	 * @param dataSource Name of the guarded DataSource bean. Defaults to the primary one.
 	 * The backend 'transaction' has its locks there.
-	 * @param retention Time for which the row of a lock is kept after its last use. It
-	 * must be longer than any holder can stall.
+	 * @param retention How long a lock's row is kept after its last use. It must be
+	 * longer than any holder can stall.
 	 */
 	public record Guard(@Nullable String dataSource, @DefaultValue("7d") Duration retention) {
 
@@ -306,8 +307,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of work that is done once.
 	 *
-	 * @param retention Time for which a run is remembered after the end of its period.
-	 * The records of 'forever' are never deleted.
+	 * @param retention How long a run is remembered after the end of its period. The
+	 * records of 'forever' are never deleted.
 	 */
 	public record Once(@DefaultValue("90d") Duration retention) {
 
@@ -316,8 +317,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the backend 'redis'.
 	 *
-	 * @param fenceRetention Time for which the fencing counter of a lock is kept after
-	 * its last use.
+	 * @param fenceRetention How long a lock's fencing counter is kept after its last use.
 	 */
 	public record Redis(@DefaultValue("7d") Duration fenceRetention) {
 
@@ -333,9 +333,9 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * larger quorum tolerates servers that have lost their data.
 	 * @param nodeTimeout Time to wait for the response of one server. It should be much
 	 * shorter than every ttl.
-	 * @param quarantine Time for which a server that may have lost its data grants no
-	 * locks. It must be at least 2s and the largest ttl, and longer than the clock skew
-	 * between the servers.
+	 * @param quarantine How long a server that may have lost its data grants no locks. It
+	 * must be at least 2s and the largest ttl, and longer than the clock skew between the
+	 * servers.
 	 * @param bootstrap Whether the servers skip the quarantine if all of them are new. A
 	 * restarted server is new too, so set this for the first start only.
 	 * @param confirm Whether every CORRECTNESS acquisition takes a second round, which
@@ -356,8 +356,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the backend 'jdbc'.
 	 *
-	 * @param retention Time for which the row of a lock is kept after its last use.
-	 * @param timeout Time that one statement may take, rounded up to seconds.
+	 * @param retention How long a lock's row is kept after its last use.
+	 * @param timeout Timeout of one statement, rounded up to seconds.
 	 */
 	public record Jdbc(@DefaultValue("7d") Duration retention, @DefaultValue("5s") Duration timeout) {
 
@@ -366,8 +366,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the backend 'mongodb'.
 	 *
-	 * @param retention Time for which the document of a lock is kept after its last use.
-	 * @param timeout Time that one request may take, including the wait for a primary.
+	 * @param retention How long a lock's document is kept after its last use.
+	 * @param timeout Timeout of one request, including the wait for a primary.
 	 */
 	public record MongoStore(@DefaultValue("7d") Duration retention, @DefaultValue("5s") Duration timeout) {
 
@@ -397,8 +397,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 *
 	 * @param connectString Addresses of the servers, for example
 	 * 'zk-1:2181,zk-2:2181/path'.
-	 * @param sessionTimeout Time for which a crashed process blocks other callers. The
-	 * servers can enforce a shorter or longer one.
+	 * @param sessionTimeout How long a crashed process blocks other callers. The servers
+	 * can enforce another timeout.
 	 * @param timeout Time to wait for a response.
 	 * @param user User of the scheme 'digest'. If it is set, only this user has access to
 	 * the locks.
@@ -434,7 +434,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 *
 	 * @param compatible Whether methods with '@SchedulerLock' acquire the lock of the
 	 * application's own LockProvider too. During a rolling deployment, this excludes
-	 * instances that use only that one.
+	 * instances that use only that provider.
 	 */
 	public record ShedLock(boolean compatible) {
 

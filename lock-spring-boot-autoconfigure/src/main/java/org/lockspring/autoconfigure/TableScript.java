@@ -22,7 +22,7 @@ class TableScript implements AopInfrastructureBean {
 	/** Whether to create the table. Defaults to 'lock.tables.initialize'. */
 	private @Nullable DatabaseInitializationMode initializeSchema;
 
-	/** Whether to continue if the script fails. */
+	/** Whether to continue if the table's script fails. */
 	private boolean continueOnError = true;
 
 	TableScript(String schema) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.Test;
+import org.lockspring.autoconfigure.LockBackendType;
 import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -74,10 +75,16 @@ class PropertiesPageTests {
 		if (type.isEnum()) {
 			value = canonical(value);
 			description += Arrays.stream(type.getEnumConstants())
+				.filter((constant) -> isAllowed(property, constant))
 				.map((constant) -> canonical(((Enum<?>) constant).name()))
 				.collect(Collectors.joining("`, `", " Values: `", "`."));
 		}
 		return "| %s | %s |\n".formatted(value.isEmpty() ? "-" : "`" + value + "`", description);
+	}
+
+	/** Both modes share one enum, but only CORRECTNESS can lock in a transaction. */
+	private static boolean isAllowed(Map<String, Object> property, Object constant) {
+		return !(name(property).equals("lock.efficiency.backend") && LockBackendType.TRANSACTION.equals(constant));
 	}
 
 	private static String canonical(String constant) {
