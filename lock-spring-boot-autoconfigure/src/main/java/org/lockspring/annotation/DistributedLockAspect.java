@@ -129,7 +129,8 @@ public class DistributedLockAspect {
 		methods.forEach(DistributedLockAspect::requireWoven);
 		if (methods.stream().noneMatch((method) -> isWoven(method.method())) && !isAspectWoven()) {
 			throw new InvalidLockDefinitionException("lock.annotation.mode",
-					"it is aspectj, but no bean has a locked method that shows that AspectJ weaves",
+					"it is aspectj, but weaving cannot be verified, because no "
+							+ "bean has a locked method that was woven",
 					ENABLE_WEAVING + ". If you did, add <include within=\"" + DistributedLockAspect.class.getName()
 							+ "\"/> to aop.xml, so that the library can verify it");
 		}

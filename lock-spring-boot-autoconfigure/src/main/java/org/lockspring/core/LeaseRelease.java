@@ -84,7 +84,8 @@ final class LeaseRelease {
 	private CompletableFuture<Void> explainLoss() {
 		return whenAnswered(releaseEntry(), true, (found, ex) -> {
 			if (ex != null) {
-				logger.debug("The loss of lock " + this.lease.request().description() + " cannot be explained", ex);
+				logger.debug("The loss of lock " + this.lease.request().description()
+						+ " has an unknown cause, because the request to the store failed", ex);
 			}
 			this.loss.explain(found);
 		});

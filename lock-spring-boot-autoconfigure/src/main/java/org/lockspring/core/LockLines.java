@@ -301,7 +301,7 @@ final class LockLines implements AutoCloseable {
 				return backend(attempt).handOver(replaced.entry(), attempt);
 			}
 			if (!((Waiting) request.caller()).isWaiting()) {
-				throw new CancellationException("The caller has given up");
+				throw new CancellationException("The caller no longer waits for the lock");
 			}
 			return backend(attempt).acquire(attempt);
 		}).whenComplete((answer, ex) -> onAnswer(attempt.name(),
@@ -409,7 +409,8 @@ final class LockLines implements AutoCloseable {
 	/** Send a request. The stage reports every failure, also a missing stage. */
 	static <T> CompletionStage<T> call(Supplier<CompletionStage<T>> request) {
 		try {
-			return Objects.requireNonNull(request.get(), "The lock backend has returned null instead of a stage");
+			return Objects.requireNonNull(request.get(),
+					"The lock backend has returned null instead of a CompletionStage");
 		}
 		catch (RuntimeException | Error ex) {
 			return CompletableFuture.failedFuture(ex);

@@ -187,9 +187,11 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			List<LockRequest> requests, LockCallback<? extends CompletionStage<T>, E> callback) throws E {
 		LockedSection section = open(requests, callback);
 		section.use();
-		CompletableFuture<T> stage = section
-			.call((lease) -> Objects.requireNonNull(callback.doWithLock(lease), "The callback returned no stage")
-				.toCompletableFuture());
+		CompletableFuture<T> stage = section.call(
+				(lease) -> Objects
+					.requireNonNull(callback.doWithLock(lease),
+							"The callback of a lock returned null instead of a CompletionStage")
+					.toCompletableFuture());
 		// A caller that cancels the result does not cancel the stage, whose work goes on
 		CompletableFuture<T> result = new CompletableFuture<>();
 		// An event loop may complete the stage

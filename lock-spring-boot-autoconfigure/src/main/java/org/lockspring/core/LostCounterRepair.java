@@ -35,7 +35,8 @@ public record LostCounterRepair(LockBackends backends) implements LeaseParticipa
 			regression.addSuppressed(ex);
 			return false;
 		}
-		logger.warn("The store '%s' had lost the counter of '%s'. It was raised above %s, the newest token in use"
+		logger.warn(("The store '%s' had lost the fencing counter of '%s'. It was "
+				+ "raised above %s, the newest token in use")
 			.formatted(store.name(), regression.getResource(), regression.getNewest()));
 		return true;
 	}

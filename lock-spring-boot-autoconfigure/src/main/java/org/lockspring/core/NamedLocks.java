@@ -177,8 +177,8 @@ public class NamedLocks implements AopInfrastructureBean {
 
 	private static LockNotAcquiredException busy(String key, String action, @Nullable LockHolder holder) {
 		return new LockNotAcquiredException(
-				"Lock %s was not %s: %s".formatted(LockRequest.describe(key), action,
-						(holder != null) ? "it is held by " + holder : "the name does not hold it. Acquire it again"),
+				"Lock %s was not %s: %s".formatted(LockRequest.describe(key), action, (holder != null)
+						? "it is held by " + holder : "it is not held under the given name. Acquire it again"),
 				key, holder);
 	}
 

@@ -26,7 +26,9 @@ final class PropagatedLocals {
 		}
 		catch (RuntimeException ex) {
 			// The caller would wait for ever. A store reports a tenant that is missing
-			LogFactory.getLog(PropagatedLocals.class).debug("A ThreadLocalAccessor has failed", ex);
+			LogFactory.getLog(PropagatedLocals.class)
+				.debug("A ThreadLocalAccessor has failed, so a lock operation runs "
+						+ "without the caller's thread-local values", ex);
 			return PropagatedLocals::keep;
 		}
 	}

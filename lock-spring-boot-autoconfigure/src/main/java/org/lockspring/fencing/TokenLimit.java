@@ -24,7 +24,7 @@ public final class TokenLimit {
 	 */
 	public static void requireRoomAbove(long token) {
 		if (token >= MAX_RAISED) {
-			throw new IllegalArgumentException("A counter cannot be raised to %d, because it could overflow. %s"
+			throw new IllegalArgumentException("A fencing counter cannot be raised to %d, because it could overflow. %s"
 				.formatted(token, recovery(token)));
 		}
 	}

@@ -106,7 +106,7 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 			});
 		}
 		catch (DataAccessException ex) {
-			logger.debug("Old rows cannot be deleted yet", ex);
+			logger.debug("Old rows of the lock tables cannot be deleted yet", ex);
 		}
 	}
 

@@ -133,7 +133,9 @@ final class EntryPaths {
 			}
 		}
 		catch (CompletionException | DataAccessException ex) {
-			logger.debug("The next lock looks again for a path to the entries in " + location, ex);
+			logger.debug(
+					"The next acquisition checks again whether other threads can reach the lock entries in " + location,
+					ex);
 			return false;
 		}
 		// Other holders may still need the earlier path
@@ -151,7 +153,7 @@ final class EntryPaths {
 				}
 			}
 			catch (RuntimeException ex) {
-				logger.trace("A path does not lead to the entries in " + location, ex);
+				logger.trace("Another thread has failed to reach the lock entries in " + location, ex);
 			}
 		}
 		return false;

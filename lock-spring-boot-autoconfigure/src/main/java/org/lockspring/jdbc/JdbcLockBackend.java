@@ -188,7 +188,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 			}
 		}
 		catch (SQLException ex) {
-			logger.trace("The subscriber's thread has no database", ex);
+			logger.trace("The DataSource of the locks has no database for the subscriber's thread", ex);
 		}
 	}
 
@@ -280,7 +280,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
 		Supplier<AutoCommitDataSource> database = () -> {
-			LockTable table = table("The settings are unknown");
+			LockTable table = table("The settings of the lock database cannot be read");
 			Assert.state(!table.isStopped(), "The application is stopped");
 			return table.database();
 		};

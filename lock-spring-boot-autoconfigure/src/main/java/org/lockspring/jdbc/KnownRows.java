@@ -103,7 +103,7 @@ final class KnownRows {
 			catch (RowBlockedException ex) {
 				// Another caller is creating the row, or has locked it. Locking it says
 				// which
-				logger.trace("A row is being created twice", ex);
+				logger.trace("Another caller is creating the row of a lock, or has locked it", ex);
 			}
 		}
 		add(name);

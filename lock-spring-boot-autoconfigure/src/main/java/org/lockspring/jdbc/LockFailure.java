@@ -87,7 +87,7 @@ final class LockFailure {
 		}
 		for (Throwable cause = error; cause != null; cause = cause.getCause()) {
 			if (cause instanceof SQLException sql && LOGIN.matcher(state(sql) + " " + sql.getErrorCode()).matches()) {
-				remedy = "Set spring.datasource.username and .password";
+				remedy = "Set spring.datasource.username and spring.datasource.password";
 			}
 		}
 		String message = what + ": " + error.getMessage() + ". ";

@@ -137,7 +137,8 @@ final class LockRows {
 		}
 		if (checked && row.token() != 0 && !isLocked(row.name(), row.token())) {
 			throw new TransactionConflictException(
-					"Another holder has changed data since the transaction read some. " + TransactionConflict.REMEDY);
+					"Another holder has changed data since the transaction's first read. "
+							+ TransactionConflict.REMEDY);
 		}
 		if (row.token() == Long.MAX_VALUE) {
 			throw new DataIntegrityViolationException("Overflow",

@@ -149,7 +149,8 @@ final class MarkedTransaction implements TerminableTransaction {
 			}
 		}
 		catch (DataAccessException ex) {
-			logger.debug("The exemption of a transaction could not be lifted", ex);
+			logger.debug("A transaction could not be marked again as one that a newer "
+					+ "holder may end, so its connection is closed", ex);
 			// The error may have rolled the transaction back, so its commit must fail
 			JdbcUtils.closeConnection(this.physical);
 		}

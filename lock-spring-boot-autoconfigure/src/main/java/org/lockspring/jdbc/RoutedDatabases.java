@@ -66,7 +66,8 @@ final class RoutedDatabases<T> {
 			target = this.routing ? Routing.target(this.dataSource) : this.dataSource;
 		}
 		catch (SQLException ex) {
-			throw new CannotGetJdbcConnectionException("There is no database for this thread", ex);
+			throw new CannotGetJdbcConnectionException("The routing DataSource has no database for this thread. "
+					+ "Choose the tenant before you acquire the lock", ex);
 		}
 		return this.databases.computeIfAbsent(target, (found) -> {
 			DataSource own = this.connections.apply(found);

@@ -149,8 +149,9 @@ record RunTable(JdbcSession session) {
 			.stream()
 			.findFirst()
 			.map(RunTable::otherRun)
-			.orElseThrow(() -> new TransactionConflictException(
-					"The run is newer than the transaction's snapshot. " + TransactionConflict.REMEDY));
+			.orElseThrow(
+					() -> new TransactionConflictException("Another caller has recorded a run of this 'once' method "
+							+ "after the transaction took its snapshot. " + TransactionConflict.REMEDY));
 	}
 
 	private static LockRun otherRun(SqlRow row) {

@@ -134,7 +134,8 @@ final class StaleTransactions {
 	String remedy() {
 		return this.rights.recentDenial()
 			.map((denied) -> "The library may not end it (" + denied.evidence() + "): " + denied.remedy())
-			.orElse("The library could not establish that it is an older holder's, and safe to end. If it stays, end it in the database");
+			.orElse("The library could not establish that the transaction belongs to an older "
+					+ "holder and is safe to end. If it stays, end it in the database");
 	}
 
 	/** Return whether the database user may end connections. Asks the database. */

@@ -68,7 +68,7 @@ final class Succession {
 				continue;
 			}
 			if (deadline.hasPassed()) {
-				throw new QueryTimeoutException("Another transaction has kept the row locked");
+				throw new QueryTimeoutException("Another transaction has kept the row of the fencing token locked");
 			}
 			if (search == Search.NOTHING) {
 				// The database detects no deadlock while we poll

@@ -542,7 +542,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 			this.events.publishEvent(event);
 		}
 		catch (RuntimeException | Error ex) {
-			logger.warn("A listener failed on " + event, ex);
+			logger.warn("A leadership listener has thrown an exception while handling " + event, ex);
 		}
 	}
 

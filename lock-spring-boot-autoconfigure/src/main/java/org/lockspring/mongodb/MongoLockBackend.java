@@ -297,7 +297,8 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		boolean replicaSet = false;
 		String evidence;
 		try {
-			Deployment deployment = LockRequests.send("The members could not be read", () -> collection().deployment());
+			Deployment deployment = LockRequests.send("The members of the MongoDB deployment could not be read",
+					() -> collection().deployment());
 			replicaSet = deployment.isReplicaSet();
 			evidence = deployment.describe();
 		}

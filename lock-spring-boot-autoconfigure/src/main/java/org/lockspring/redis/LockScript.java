@@ -189,7 +189,7 @@ final class LockScript {
 	 */
 	static String counter(long token) {
 		if (token >= 1L << 52) {
-			throw new IllegalArgumentException("A counter in Redis cannot be raised to " + token);
+			throw new IllegalArgumentException("A fencing counter in Redis cannot be raised to " + token);
 		}
 		return Long.toString(token);
 	}

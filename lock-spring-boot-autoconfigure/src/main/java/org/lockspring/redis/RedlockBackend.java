@@ -290,7 +290,7 @@ public final class RedlockBackend implements LockBackend, AutoCloseable, BeanFac
 			.thenAccept((result) -> {
 				if (!result.enough()) {
 					throw new LockUnavailableException(
-							"The counters could not be raised: %d of %d servers responded, and %d are needed"
+							"The fencing counters could not be raised: %d of %d servers responded, and %d are needed"
 								.formatted(result.agreed().size(), this.nodes.all().size(), quorum()),
 							null, true);
 				}

@@ -119,7 +119,8 @@ public class ShedLockProvider implements ExtensibleLockProvider, LockAdapter, Ao
 				this.lease.extend(this.lockConfiguration.getLockAtMostFor(), Duration.ZERO);
 			}
 			catch (LockException ex) {
-				logger.debug("The lock still ends at once", ex);
+				logger.debug("The minimum hold time of a ShedLock lock could not be reset "
+						+ "in the store. The lock is released anyway", ex);
 			}
 			this.lease.close();
 		}

@@ -59,7 +59,7 @@ public final class Housekeeping implements AutoCloseable {
 			}
 		}
 		catch (RuntimeException ex) {
-			logger.debug("Old rows cannot be deleted yet", ex);
+			logger.debug("Old rows of the lock tables cannot be deleted yet", ex);
 		}
 	}
 

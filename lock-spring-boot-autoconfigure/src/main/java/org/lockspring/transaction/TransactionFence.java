@@ -203,8 +203,8 @@ public final class TransactionFence
 		}
 		catch (StaleFencingTokenException ex) {
 			StaleFencingTokenException refusal = explain(lease, ex);
-			logger.warn("The new lock %s was refused: %s".formatted(LockRequest.describe(lease.key()),
-					refusal.getMessage()));
+			logger.warn("Lock %s was acquired, but its fencing token was refused: %s"
+				.formatted(LockRequest.describe(lease.key()), refusal.getMessage()));
 			throw refusal;
 		}
 	}

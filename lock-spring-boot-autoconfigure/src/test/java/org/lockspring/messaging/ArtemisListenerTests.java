@@ -154,7 +154,7 @@ class ArtemisListenerTests extends ListenerContract {
 		}
 		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll(queue));
 		assertThat(drain("sent")).containsExactly("text");
-		assertThat(reports()).contains("of " + queue + ": a refused message goes back to the broker",
+		assertThat(reports()).contains("of " + queue + ": a message that cannot get its lock goes back to the broker",
 				"max-delivery-attempts");
 	}
 

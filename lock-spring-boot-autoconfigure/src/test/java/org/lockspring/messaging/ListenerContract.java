@@ -357,7 +357,7 @@ abstract class ListenerContract {
 		play("script-losing", () -> twoSteps(1));
 		await().until(() -> stored(id("second")) == 1);
 		assertThat(stored(id("first"))).isEqualTo(2);
-		assertThat(reports()).contains("of script-losing: it has committed a transaction before a lock ended it");
+		assertThat(reports()).contains("of script-losing: it has committed a transaction and then failed");
 	}
 
 	@Test
@@ -467,7 +467,7 @@ abstract class ListenerContract {
 		}
 		await().until(() -> stored(id("busy")) == 1);
 		assertThat(stored(id("deposit"))).isEqualTo(2);
-		assertThat(reports()).contains("of script: it has committed a transaction before a lock ended it");
+		assertThat(reports()).contains("of script: it has committed a transaction and then failed");
 	}
 
 	@Test

@@ -332,7 +332,7 @@ class RabbitListenerTests extends ListenerContract {
 		}
 		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll(queue));
 		assertThat(drain("sent")).containsExactly("text");
-		assertThat(reports()).contains("of " + queue + ": a refused message goes back to the broker");
+		assertThat(reports()).contains("of " + queue + ": a message that cannot get its lock goes back to the broker");
 	}
 
 	@Test

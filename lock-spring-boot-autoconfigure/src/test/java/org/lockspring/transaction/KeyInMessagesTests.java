@@ -128,7 +128,7 @@ class KeyInMessagesTests {
 			throw new StaleFencingTokenException(resource, token, new FencingToken(Long.MAX_VALUE), "a later one");
 		});
 		catchThrowable(() -> this.locks.acquire(correct()));
-		assertLogged(output, "could not be fenced", "The new lock");
+		assertLogged(output, "could not be fenced", "but its fencing token was refused");
 	}
 
 	@Test

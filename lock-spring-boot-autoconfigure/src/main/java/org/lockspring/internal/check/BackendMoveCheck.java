@@ -74,7 +74,8 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 			}
 		}
 		catch (BeansException ex) {
-			logger.debug("A lazy store cannot be created, and no lock may need it", ex);
+			logger.debug("The check for a changed lock backend is skipped, because "
+					+ "a lazy backend bean cannot be created", ex);
 			return;
 		}
 		if (!chosen.isEmpty()) {
@@ -107,7 +108,8 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 			return source.searches(this.namespace, chosen, used);
 		}
 		catch (BeansException ex) {
-			logger.debug("A lazy connection cannot be created, and the locks may not need it", ex);
+			logger.debug("The check for a changed lock backend skips a store whose "
+					+ "lazy connection bean cannot be created", ex);
 			return List.of();
 		}
 	}
@@ -128,7 +130,7 @@ public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, St
 				.flatMap((search) -> search.question().apply(() -> connected.complete(true)).stream())
 				.findFirst(), executor)
 			.exceptionally((ex) -> {
-				logger.debug("A store does not tell where the locks have been", ex);
+				logger.debug("The check for a changed lock backend cannot search a store for earlier locks", ex);
 				return Optional.empty();
 			});
 		// The start does not wait for a warning

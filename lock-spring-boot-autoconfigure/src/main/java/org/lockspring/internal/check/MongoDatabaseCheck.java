@@ -40,7 +40,8 @@ public record MongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory,
 		}
 
 		catch (RuntimeException ex) {
-			logger.debug("A database depends on the tenant, or a lazy bean cannot be created", ex);
+			logger.debug("The MongoDB database of the locks is not checked: it depends on "
+					+ "the tenant, or a lazy bean cannot be created", ex);
 		}
 	}
 

@@ -53,8 +53,8 @@ public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boo
 			.toList();
 		if (idle.size() == methods.size() && !hasOtherWork && idle.stream()
 			.noneMatch((method) -> AnnotatedElementUtils.hasAnnotation(method, EventListener.class))) {
-			logger.info(("This instance does not stand for leader of '%s', because it does not schedule %s. To stand "
-					+ "anyway, set lock.leader.participation=always")
+			logger.info(("This instance does not take part in the election of '%s', because it does not "
+					+ "schedule %s. To take part anyway, set lock.leader.participation=always")
 				.formatted(name, idle.stream().map(LeaderCandidacies::describe).toList()));
 			return Candidacy.DURING_CALLS;
 		}
@@ -65,8 +65,8 @@ public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boo
 	private void reportNeglected(String name, Method method) {
 		Reporter.of(this.beanFactory)
 			.report(Risk.LEADER_WITHOUT_SCHEDULING, describe(method),
-					("this instance has no scheduling, but stands for leader of '%s' because of other work. While it "
-							+ "leads, no instance runs the method")
+					("this instance has no scheduling, but takes part in the election of '%s' "
+							+ "because of other work. While it leads, no instance runs the method")
 						.formatted(name),
 					"Add @EnableScheduling, give the method an election of its own, or set lock.leader.excluded="
 							+ name);

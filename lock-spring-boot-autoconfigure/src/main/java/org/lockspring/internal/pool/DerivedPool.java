@@ -135,7 +135,8 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	@Override
 	public Connection getConnection(String username, String password) throws SQLException {
-		throw new SQLFeatureNotSupportedException("The credentials are those of the application's pool");
+		throw new SQLFeatureNotSupportedException("The connections of the locks use the credentials of the "
+				+ "application's pool. Call getConnection() without arguments");
 	}
 
 	private synchronized void copyCredentials(HikariDataSource hikari) {

@@ -57,7 +57,7 @@ final class RedissonBackend implements LockBackend {
 
 	@Override
 	public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
-		String key = Objects.requireNonNull(this.names.key(attempt.name()), "The caller has given up");
+		String key = Objects.requireNonNull(this.names.key(attempt.name()), "The caller no longer waits for the lock");
 		String name = this.names.rlock(key);
 		if (name == null) {
 			return this.store.acquire(attempt);

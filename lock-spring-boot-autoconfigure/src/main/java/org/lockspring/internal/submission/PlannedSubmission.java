@@ -126,8 +126,9 @@ record PlannedSubmission(LockRequest request, @Nullable LockKeyExpression user, 
 			if (!(ex instanceof SpelEvaluationException spel
 					&& (spel.getMessageCode() == SpelMessage.PROPERTY_OR_FIELD_NOT_READABLE_ON_NULL
 							|| spel.getMessageCode() == SpelMessage.METHOD_CALL_ON_NULL_OBJECT_NOT_ALLOWED))) {
-				report("'%s' has no value in a call, so the request itself was compared: %s".formatted(attribute,
-						reason(ex)), "Let \"%s\" return simple values for every request".formatted(expression.text()));
+				report("'%s' could not be evaluated in a call, so the request itself was compared: %s"
+					.formatted(attribute, reason(ex)),
+						"Let \"%s\" return simple values for every request".formatted(expression.text()));
 			}
 			return describe.apply(null, null);
 		}

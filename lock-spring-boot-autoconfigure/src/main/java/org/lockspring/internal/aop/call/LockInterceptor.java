@@ -181,10 +181,11 @@ public final class LockInterceptor implements MethodInterceptor {
 		return Memo.in(this.elections, name, (absent) -> this.candidates.stream()
 			.filter((candidate) -> candidate.getName().equals(name))
 			.findFirst()
-			.orElseThrow(() -> new IllegalStateException(("There is no leader election '%s': the application has not "
-					+ "started yet, or it did not know the type of this bean then. Call the method from an "
-					+ "ApplicationReadyEvent listener or, in the second case, declare a LeaderElection bean")
-				.formatted(name))));
+			.orElseThrow(() -> new IllegalStateException(
+					("There is no leader election '%s': the application has not started yet, or the type of "
+							+ "this bean was unknown at startup. Call the method from an ApplicationReadyEvent "
+							+ "listener or, in the second case, declare a LeaderElection bean")
+						.formatted(name))));
 	}
 
 }

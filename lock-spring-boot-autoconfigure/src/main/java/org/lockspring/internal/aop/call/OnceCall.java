@@ -153,8 +153,8 @@ final class OnceCall {
 			if (this.runs.size() > 1 && failsAsDuplicate()) {
 				this.beans.reporter()
 					.suspect(Risk.ONCE_IN_SEVERAL_DATABASES, this.method.toString(),
-							"its advice calls it in several databases. If the work is done in one of them, that ends "
-									+ "the advice, so a failed run in a later one is not repeated",
+							"an aspect calls it in several databases. If the work is already done in one of them, the "
+									+ "WorkAlreadyDoneException stops the aspect, so a failed run in a later database is not repeated",
 							"Set onBusy = OnBusy.SKIP. Or loop over the tenants in the caller, and put the tenant into the key");
 			}
 			return result;
@@ -163,8 +163,8 @@ final class OnceCall {
 			// A duplicate of the method's own work is not thrown
 			this.beans.reporter()
 				.report(Risk.INNER_DUPLICATE, this.method.toString(),
-						"the WorkAlreadyDoneException of an inner call has ended it, so its own work has failed, and its "
-								+ "caller can mistake that for completed work",
+						"it did not catch the WorkAlreadyDoneException of an inner call, so its own work "
+								+ "has failed, and its caller can mistake that for completed work",
 						"Catch the exception around the inner call, and continue or throw an exception of your own");
 			throw new WorkAlreadyDoneException(lease.key(), inner);
 		}

@@ -39,7 +39,8 @@ public final class LockSenderCheck {
 								+ "header to SenderLocks.execute");
 			}
 			if (beanFactory.getBeanProvider(FencingGuard.class).stream().findAny().isEmpty()) {
-				throw method.refuse("it requires a fencing token, but nothing stores the newest one",
+				throw method.refuse(
+						"it requires a fencing token, but no fencing guard stores the newest token to compare it with",
 						"Add a DataSource, whose transactions are then fenced, or declare a FencingGuard bean");
 			}
 			if (beanFactory.getBeanProvider(LockBackends.class)

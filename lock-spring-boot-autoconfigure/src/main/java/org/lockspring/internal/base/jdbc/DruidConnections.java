@@ -59,7 +59,8 @@ public final class DruidConnections extends AbstractDataSource {
 
 	@Override
 	public Connection getConnection(String username, String password) throws SQLException {
-		throw new SQLFeatureNotSupportedException("The credentials are those of the Druid pool");
+		throw new SQLFeatureNotSupportedException("The connections of the locks use the credentials of the Druid "
+				+ "pool. Call getConnection() without arguments");
 	}
 
 	/** HikariCP sets its own, but Druid's timeouts apply. */

@@ -9,7 +9,7 @@ import java.util.Arrays;
 public final class AlreadyLogged extends RuntimeException {
 
 	public AlreadyLogged() {
-		super("The cause is logged once, and not for each call", null, false, false);
+		super("The lock library logs the cause of this failure once, and not for each call", null, false, false);
 	}
 
 	/** Return whether a failure has this mark. */

@@ -150,7 +150,7 @@ public final class ListenerGuard {
 			return Verdict.ACKNOWLEDGE;
 		}
 		boolean fails = mustRollBack || delivery.hasMetUncommittedRun();
-		suspect(Risk.INNER_DUPLICATE, "the WorkAlreadyDoneException of an inner call has ended it. " + (fails
+		suspect(Risk.INNER_DUPLICATE, "it did not catch the WorkAlreadyDoneException of an inner call. " + (fails
 				? "The delivery fails, because its transaction rolls back"
 				: "The message counts as a duplicate, so whatever follows that call is skipped, even if it has never run"),
 				"Catch the exception around the inner call, or move 'once' to the listener");
@@ -159,9 +159,11 @@ public final class ListenerGuard {
 
 	private Verdict committed(Delivery delivery, boolean splittable, LockOutcome outcome, Throwable failure) {
 		if (delivery.hasFailedInOnce()) {
-			logger.error(("A lock has failed after a commit, in a 'once' method that the listener of %s runs. If that "
-					+ "was the method's own commit, the next delivery skips the steps after it. Check the data")
-				.formatted(this.sources), failure);
+			logger
+				.error(("The listener of %s has called a 'once' method in which a lock was busy, lost or unavailable after "
+						+ "a commit. If that was the method's own commit, its work counts as done, and the next delivery "
+						+ "skips the steps after it. Check the data, and complete any missing steps")
+					.formatted(this.sources), failure);
 		}
 		reportCommit(!delivery.hasFailedInOnce());
 		if (splittable) {
@@ -174,7 +176,8 @@ public final class ListenerGuard {
 	private void reportCommit(boolean repeated) {
 		if (repeated) {
 			suspect(Risk.COMMIT_BEFORE_REFUSAL,
-					"it has committed a transaction before a lock ended it, and the next delivery repeats that work",
+					"it has committed a transaction and then failed with a lock's "
+							+ "exception, so the next delivery repeats that work",
 					"Acquire the locks before the first commit, or do that work in a method with 'once'");
 		}
 	}
@@ -193,8 +196,8 @@ public final class ListenerGuard {
 		}
 		if (counted) {
 			suspect(Risk.UNPROTECTED_LISTENER,
-					"a refused message goes back to the broker, because the container's transaction must roll back. "
-							+ "The broker gives up on it at its delivery limit",
+					"a message that cannot get its lock goes back to the broker, because the container's "
+							+ "transaction must roll back. The broker gives up on it at its delivery limit",
 					"Raise that limit (max-delivery-attempts on Artemis, delivery-limit of a quorum queue), or give "
 							+ "the lock a waitTime");
 		}

@@ -73,8 +73,8 @@ final class KafkaDeliveries<K, V> {
 	void replay(ConsumerRecord<?, ?> record, Runnable listener) {
 		if (!this.acknowledgers.isEmpty()) {
 			this.guard.suspect(Risk.UNPROTECTED_LISTENER,
-					"a lock has ended its batch, which is replayed record by record. Spring Kafka ignores a nack during "
-							+ "a replay, so that record would be lost",
+					"its batch has failed with a lock's exception, and is replayed record by record. "
+							+ "Spring Kafka ignores a nack during a replay, so that record would be lost",
 					"If the listener calls nack, wrap the exceptions of locks in a BatchListenerFailedException");
 		}
 		this.selected.set(record);

@@ -39,7 +39,9 @@ final class LockErrorHandler implements CommonErrorHandler {
 
 	private final DefaultErrorHandler repeating = new DefaultErrorHandler((record, failure) -> {
 		// Spring Kafka logs any other exception as an error
-		throw new KafkaBackoffException("A lock has refused the record", KafkaDeliveries.partition(record), "", 0);
+		throw new KafkaBackoffException(
+				"The listener could not acquire or keep its lock, so the record will be delivered again",
+				KafkaDeliveries.partition(record), "", 0);
 	}, new FixedBackOff(0, 0));
 
 	LockErrorHandler(ListenerGuard guard, KafkaDeliveries<?, ?> deliveries, ContainerProperties properties) {
@@ -136,7 +138,9 @@ final class LockErrorHandler implements CommonErrorHandler {
 
 	/** A handler then commits the earlier records, and polls the others again. */
 	private static Exception at(ConsumerRecord<?, ?> record, Exception failure) {
-		return new BatchListenerFailedException("A record has failed", failure, record);
+		return new BatchListenerFailedException(
+				"The listener has thrown an exception, so its batch is handled as failed from this record on", failure,
+				record);
 	}
 
 	private static boolean namesRecord(Exception failure) {

@@ -135,7 +135,10 @@ final class RabbitDelivery {
 				case ACKNOWLEDGE -> {
 					if (this.transacted && hasRun) {
 						// An acknowledgment would commit what the duplicate has sent
-						throw new AmqpRejectAndDontRequeueException("The message is a duplicate", true, failure);
+						throw new AmqpRejectAndDontRequeueException(
+								"The message is a duplicate: a 'once' method has already done its work. It is "
+										+ "rejected, because an acknowledgment would commit what the listener has sent",
+								true, failure);
 					}
 					this.settlements.acknowledge(open);
 					return;
@@ -240,7 +243,9 @@ final class RabbitDelivery {
 	 */
 	@SuppressWarnings("removal") // Spring Boot 3 lacks its successor
 	private static AmqpException requeuing(Throwable failure, List<Message> messages) {
-		return new ListenerExecutionFailedException("A lock has refused the message",
+		return new ListenerExecutionFailedException(
+				"The listener could not acquire or keep its lock, so it "
+						+ "asks the broker to deliver the message again",
 				new ImmediateRequeueAmqpException(failure), messages.toArray(Message[]::new));
 	}
 
