@@ -19,7 +19,7 @@ class Webhooks(private val jdbc: JdbcTemplate) {
         jdbc.update("UPDATE orders SET paid = TRUE WHERE id = ?", order)
     }
 
-    // Other work that is done once may have ended this event with its exception
+    // If a nested run-once call threw this, the event has failed
     @ExceptionHandler(WorkAlreadyDoneException::class)
     fun answer(ex: WorkAlreadyDoneException): ResponseEntity<Void> =
         ResponseEntity.status(if (ex.isFromInnerCall) 500 else 200).build()

@@ -4,8 +4,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 
 /**
- * The clock, the timer, the threads and the randomness of a template. The engine has no
- * other source of them, so tests can run it on a virtual clock.
+ * The clock, the timer, the threads and the randomness of a template. Leases expire and
+ * are renewed by this clock, which tests can replace with a virtual one.
  */
 interface LockScheduler extends Executor, AutoCloseable {
 

@@ -123,7 +123,7 @@ class WebhookRecipeTests {
 
 		@ExceptionHandler(WorkAlreadyDoneException.class)
 		public ResponseEntity<Void> answer(WorkAlreadyDoneException ex) {
-			// Other work that is done once may have ended this event with its exception
+			// If a nested run-once call threw this, the event has failed
 			return ResponseEntity.status(ex.isFromInnerCall() ? 500 : 200).build();
 		}
 
