@@ -11,10 +11,11 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
 /**
- * What a client of the ledger is told. In all of these cases nothing was written, and the
- * client may try again.
+ * What a client of the ledger is told. In all of these cases, the client may try again: a
+ * transfer has written nothing, and a sweep moves only what is left.
  */
-@RestControllerAdvice(assignableTypes = { LedgerController.class, RemoteTransferController.class })
+@RestControllerAdvice(
+		assignableTypes = { LedgerController.class, RemoteTransferController.class, SweepController.class })
 class LedgerProblems {
 
 	@ExceptionHandler

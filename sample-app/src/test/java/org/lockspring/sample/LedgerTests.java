@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockLease;
@@ -120,6 +121,34 @@ class LedgerTests {
 		this.interestJob.computeInterest();
 		this.interestJob.computeInterest();
 		assertThat(output).containsOnlyOnce("Interest due on 3000: 60");
+	}
+
+	@Test
+	@Tag("extended")
+	void sweepSkipsBusyAccountAndCanBeRepeated() {
+		String order = "{\"from\": [\"alice\", \"bob\"], \"to\": \"carol\"}";
+		try (LockLease ignored = this.lockTemplate
+			.acquireDetached(LockRequest.of("account:alice").withMode(LockMode.CORRECTNESS))) {
+			assertThat(sweep(order)).hasBodyTextEqualTo("{\"moved\":1000,\"skipped\":[\"alice\"]}");
+			assertThat(this.ledger.accounts()).extracting(Account::balance).containsExactly(1000L, 0L, 2000L);
+		}
+		assertThat(sweep(order)).hasBodyTextEqualTo("{\"moved\":1000,\"skipped\":[]}");
+		assertThat(this.ledger.accounts()).extracting(Account::balance).containsExactly(0L, 0L, 3000L);
+		assertThat(this.ledger.transfers()).extracting(Transfer::from).containsExactly("bob", "alice");
+	}
+
+	@Test
+	@Tag("extended")
+	void sweepNeedsAnotherExistingAccountAsItsTarget() {
+		assertThat(sweep("{\"from\": [\"alice\"], \"to\": \"alice\"}")).hasStatus(HttpStatus.BAD_REQUEST);
+		assertThat(sweep("{\"from\": [\"alice\"]}")).hasStatus(HttpStatus.BAD_REQUEST);
+		assertProblem(sweep("{\"from\": [\"alice\"], \"to\": \"dave\"}"), HttpStatus.CONFLICT, "Transfer refused",
+				"no account 'dave'");
+		assertThat(this.ledger.transfers()).isEmpty();
+	}
+
+	private MvcTestResult sweep(String order) {
+		return this.mvc.post().uri("/sweeps").contentType(MediaType.APPLICATION_JSON).content(order).exchange();
 	}
 
 	private MvcTestResult transfer(String query, String from, String to, long amount) {
