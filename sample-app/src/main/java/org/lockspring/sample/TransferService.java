@@ -44,9 +44,9 @@ class TransferService {
 	}
 
 	/**
-	 * Move money after a pause, to see a stale holder refused: a long garbage collection
-	 * or a suspended machine, between the lock and the transaction. Nobody renews the
-	 * lock meanwhile.
+	 * Only for the demo. Move money after a pause, to see a stale holder refused: a long
+	 * garbage collection or a suspended machine, between the lock and the transaction.
+	 * Nobody renews the lock meanwhile.
 	 */
 	@DistributedLock(key = BOTH_ACCOUNTS, mode = LockMode.CORRECTNESS, ttl = "${ledger.pause-ttl}", autoRenew = false)
 	public Transfer transferAfter(Duration pause, String from, String to, long amount) throws InterruptedException {
