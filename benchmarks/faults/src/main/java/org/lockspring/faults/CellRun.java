@@ -57,7 +57,7 @@ final class CellRun {
 		this.workers.assign(this.cell.assignment());
 		// New workers take seconds to get a first lock, and earlier faults hit no holder
 		this.workers.awaitGrants(this.cell.assignment(), assigned, WARM_UP);
-		if (this.cell.promised().contains(Promise.TAKEOVER)) {
+		if (this.cell.nemesis().needsTakeover()) {
 			// Even without a fault, a JVM's first call can take longer than the bound
 			this.workers.awaitGrantsOnEach(this.cell.assignment(), assigned, WARM_UP);
 		}
