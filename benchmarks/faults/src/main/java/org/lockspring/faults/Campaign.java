@@ -143,11 +143,13 @@ final class Campaign {
 				"lock.correctness.backend", backend.label(), "lock.ttl", Timing.TTL.toMillis() + "ms", "lock.wait-time",
 				Timing.WAIT.toMillis() + "ms"));
 		properties.putAll(store.properties(worker));
+		if (backend.isForTakeovers() || backend == Backend.TRANSACTION_H2) {
+			properties.put("spring.datasource.url", resources.linkUrl(worker));
+		}
 		if (backend.isForTakeovers()) {
 			properties.put("lock.fencing.jdbc.terminate-stale-transactions",
 					String.valueOf(backend != Backend.TAKEOVER_OFF));
 			properties.put("lock.fencing.claim-timeout", Timing.CLAIM_TIMEOUT.toMillis() + "ms");
-			properties.put("spring.datasource.url", resources.linkUrl(worker));
 			// Enough for a worker that holds every key: the bound allows no wait for the
 			// pool
 			properties.put("spring.datasource.hikari.maximum-pool-size", "25");

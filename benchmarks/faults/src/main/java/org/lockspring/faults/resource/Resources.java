@@ -155,7 +155,7 @@ public final class Resources implements AutoCloseable {
 	}
 
 	private int port() {
-		return URI.create(url().substring("jdbc:".length())).getPort();
+		return URI.create(url().substring(url().indexOf("//"))).getPort();
 	}
 
 	/**
@@ -179,10 +179,16 @@ public final class Resources implements AutoCloseable {
 	}
 
 	/**
-	 * Kill half of the connections to the database, whatever they are used for.
+	 * Kill half of the connections to the database, whatever they are used for. If it has
+	 * no statement for that, cut all connections of the workers' links.
 	 */
 	public void killConnections() {
-		for (String killer : this.jdbc.queryForList(this.database.killers(), String.class)) {
+		String killers = this.database.killers();
+		if (killers == null) {
+			this.links.values().forEach(FaultProxy::cutAll);
+			return;
+		}
+		for (String killer : this.jdbc.queryForList(killers, String.class)) {
 			try {
 				this.jdbc.execute(killer);
 			}
