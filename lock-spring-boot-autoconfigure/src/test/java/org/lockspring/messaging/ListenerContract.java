@@ -549,7 +549,7 @@ abstract class ListenerContract {
 				this.inbox.storeOnce(id("done"));
 			});
 			await().untilAsserted(() -> assertThat(reports()).contains("Inbox#storeOrSkip",
-					"of script: the WorkAlreadyDoneException of an inner call"));
+					"of script: it did not catch the WorkAlreadyDoneException of an inner call"));
 		}
 	}
 
