@@ -18,8 +18,10 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.core.LockOperations;
 import org.lockspring.fencing.StaleFencingTokenException;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -55,14 +57,15 @@ class Instance {
 		reader.setDaemon(true);
 		reader.start();
 		Reporter reporter = new Reporter(args[0]);
-		Tasks tasks = new SpringApplicationBuilder(Instance.class, ReportingAccounts.class, Tasks.class)
+		BeanFactory beans = new SpringApplicationBuilder(Instance.class, ReportingAccounts.class, Tasks.class)
 			.web(WebApplicationType.NONE)
 			.initializers((context) -> {
 				context.getBeanFactory().registerSingleton("pause", pause);
 				context.getBeanFactory().registerSingleton("reporter", reporter);
 			})
-			.run()
-			.getBean(Tasks.class);
+			.run();
+		Tasks tasks = beans.getBean(Tasks.class);
+		connect(beans.getBean(LockOperations.class));
 		reporter.report("progress", "An instance is ready");
 		while (true) {
 			String[] order = orders.take().split(" ", 3);
@@ -77,6 +80,19 @@ class Instance {
 			else {
 				runUntilAccepted(task, reporter);
 			}
+		}
+	}
+
+	/**
+	 * A ttl counts from before the request. On a busy machine, starting the store's
+	 * client would use up the short ttl of the first lock.
+	 */
+	private static void connect(LockOperations locks) {
+		try {
+			locks.findHolder("any");
+		}
+		catch (LockUnavailableException ex) {
+			// If the store stays unavailable, the first lock reports it as an event
 		}
 	}
 
