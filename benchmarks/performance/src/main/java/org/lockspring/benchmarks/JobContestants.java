@@ -38,6 +38,9 @@ enum JobContestants {
 	LOCKED_TRANSACTION("CORRECTNESS, LockedTransactionTemplate", LockingAccountApplication.class,
 			JobContestants::lockedTransaction),
 
+	TERMINATING("CORRECTNESS, annotation, terminate-stale-transactions", LockingAccountApplication.class,
+			JobContestants::annotation, "lock.fencing.jdbc.terminate-stale-transactions=true"),
+
 	CORRECTNESS_TEMPLATE("CORRECTNESS, LockTemplate", LockingAccountApplication.class, JobContestants::template),
 
 	EFFICIENCY("EFFICIENCY, annotation", LockingAccountApplication.class,
