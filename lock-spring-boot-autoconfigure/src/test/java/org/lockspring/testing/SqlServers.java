@@ -1,5 +1,7 @@
 package org.lockspring.testing;
 
+import java.util.UUID;
+
 import org.postgresql.ds.PGSimpleDataSource;
 
 import org.springframework.core.io.ClassPathResource;
@@ -14,13 +16,20 @@ public final class SqlServers {
 
 	/**
 	 * Create a database.
-	 * @param platform {@code postgresql} or {@code mysql}
+	 * @param platform {@code postgresql}, {@code mysql}, {@code mariadb} or {@code h2}
 	 * @param tables the library's tables to create: {@code lock}, {@code fence} or
 	 * {@code run}
 	 * @return a data source without a pool
 	 */
 	public static DriverManagerDataSource freshDatabase(String platform, String... tables) {
-		return withTables(platform.equals("mysql") ? MySqlServer.freshDatabase() : postgres(), platform, tables);
+		DriverManagerDataSource database = switch (platform) {
+			case "postgresql" -> postgres();
+			case "mysql" -> MySqlServer.freshDatabase();
+			case "mariadb" -> (DriverManagerDataSource) MariaDbServer.freshDatabase();
+			case "h2" -> new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+			default -> throw new IllegalArgumentException("Unknown platform: " + platform);
+		};
+		return withTables(database, platform, tables);
 	}
 
 	/**
