@@ -9,6 +9,7 @@ import java.util.StringJoiner;
 import java.util.function.UnaryOperator;
 
 import org.lockspring.LockMode;
+import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.internal.base.name.RecentNames;
@@ -227,6 +228,11 @@ final class EntryRow {
 	 * @param owner the owner of the row
 	 */
 	record Answer(boolean granted, long token, long left, String owner) {
+
+		Acquisition busy() {
+			return (this.left > 0) ? new Acquisition.Busy(Duration.ofNanos(this.left * 1000), this.owner)
+					: new Acquisition.Busy(null, null);
+		}
 
 		/** A row of the same owner is no grant, unless this request has written it. */
 		Answer refused() {

@@ -72,6 +72,9 @@ final class LockTable {
 	 */
 	private final RecentNames used = new RecentNames();
 
+	/** The locks that the latest reader of this process has found busy. */
+	private final RecentNames contended = new RecentNames();
+
 	/** {@code null} if each thread must send its own releases. */
 	private final @Nullable ReleaseBatches releases;
 
@@ -138,20 +141,27 @@ final class LockTable {
 	private Acquisition result(Answer answer, LockAttempt attempt, int tokens, boolean transferable) {
 		return answer.granted()
 				? new Acquisition.Granted(new Entry(this, attempt, answer.token(), tokens, transferable))
-				: (answer.left() > 0) ? new Acquisition.Busy(Duration.ofNanos(answer.left() * 1000), answer.owner())
-						: new Acquisition.Busy(null, null);
+				: answer.busy();
 	}
 
 	private Acquisition share(JdbcSession session, LockAttempt attempt, boolean transferable, Progress progress) {
 		prepare(session, attempt);
-		return rows(session, attempt, this.direct, progress)
-			.acquire(
-					(group) -> acquire(session,
-							new LockAttempt(attempt.name(), group, attempt.mode(), attempt.ttl(),
-									attempt.description()),
-							group)
-						.granted(),
-					(group) -> new Acquisition.Granted(new SharedRow(this, attempt, group, transferable)));
+		ReaderRows rows = rows(session, attempt, this.direct, progress);
+		Function<String, Answer> take = (group) -> acquire(session,
+				new LockAttempt(attempt.name(), group, attempt.mode(), attempt.ttl(), attempt.description()), group);
+		Function<String, Acquisition> granted = (group) -> new Acquisition.Granted(
+				new SharedRow(this, attempt, group, transferable));
+		// Competing would cost the reader of a free lock a further write
+		boolean competes = this.contended.remove(attempt.name());
+		if (competes) {
+			// The latest writer does not read the row first either
+			this.used.add(attempt.name());
+		}
+		Acquisition result = competes ? rows.compete(take, granted) : rows.acquire(take, granted);
+		if (result instanceof Acquisition.Busy) {
+			this.contended.add(attempt.name());
+		}
+		return result;
 	}
 
 	LockEntry reserve(LockAttempt attempt) {

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 import org.jspecify.annotations.Nullable;
@@ -15,6 +14,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.jdbc.EntryRow.Answer;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 
@@ -95,28 +95,60 @@ final class ReaderRows {
 
 	/**
 	 * Join the readers, or become the first of them.
-	 * @param take acquires the ordinary row for an owner if it is free, and returns
-	 * whether it did
+	 * @param take acquires the ordinary row for an owner if it is free
 	 * @param granted creates the result for the owner of the group's row
 	 */
-	Acquisition acquire(Predicate<String> take, Function<String, Acquisition> granted) {
-		// A caller that polls writes nothing
+	Acquisition acquire(Function<String, Answer> take, Function<String, Acquisition> granted) {
 		SqlRow holder = holder();
-		SqlRow obstacle = (holder != null && !isGroup(holder)) ? holder
-				: members(WRITERS, "writer").stream().findFirst().orElse(null);
-		if (obstacle == null) {
-			this.progress.written = true;
-			write();
-			String own = LockBackend.READERS + (id(this.attempt).getMostSignificantBits() >>> 1);
-			for (int i = 0; i < TRIES && (holder == null || isGroup(holder)); i++) {
-				if (holder == null ? take.test(own)
-						: prolong(this.attempt.name(), holder.text(0), this.attempt.ttl(), VALID)) {
-					return granted.apply((holder == null) ? own : holder.text(0));
-				}
-				holder = holder();
-			}
-			obstacle = holder;
+		SqlRow obstacle = (holder != null && !isGroup(holder)) ? holder : reservation();
+		return (obstacle != null) ? refuse(obstacle) : join(holder, take, granted);
+	}
+
+	/**
+	 * As {@link #acquire}, but asks for the ordinary row as a writer does. Otherwise,
+	 * busy writers would always take it between the reader's statements.
+	 */
+	Acquisition compete(Function<String, Answer> take, Function<String, Acquisition> granted) {
+		if (this.progress.written || reservation() != null) {
+			return acquire(take, granted);
 		}
+		Answer answer = take.apply(newGroup());
+		if (!answer.granted()) {
+			// Without a remaining time, the faster request may have been a reader's
+			return (answer.left() > 0 && !LockBackend.isReaders(answer.owner())) ? answer.busy()
+					: acquire(take, granted);
+		}
+		// The new group has no reader yet, so another one that leaves it may end it
+		this.progress.written = true;
+		return join(holder(), take, granted);
+	}
+
+	private Acquisition join(@Nullable SqlRow found, Function<String, Answer> take,
+			Function<String, Acquisition> granted) {
+		this.progress.written = true;
+		write();
+		SqlRow holder = found;
+		for (int i = 0; i < TRIES && (holder == null || isGroup(holder)); i++) {
+			String group = (holder == null) ? newGroup() : holder.text(0);
+			if (holder == null ? take.apply(group).granted()
+					: prolong(this.attempt.name(), group, this.attempt.ttl(), VALID)) {
+				return granted.apply(group);
+			}
+			holder = holder();
+		}
+		return refuse(holder);
+	}
+
+	/** Taking the row again for the same owner could shorten it for other readers. */
+	private static String newGroup() {
+		return LockBackend.READERS + (UUID.randomUUID().getMostSignificantBits() >>> 1);
+	}
+
+	private @Nullable SqlRow reservation() {
+		return members(WRITERS, "writer").stream().findFirst().orElse(null);
+	}
+
+	private Acquisition refuse(@Nullable SqlRow obstacle) {
 		if (this.progress.written) {
 			delete();
 			shortenGroup(null);
@@ -216,7 +248,7 @@ final class ReaderRows {
 	 */
 	static final class Progress {
 
-		/** Whether the reader's own row may exist. */
+		/** Whether the reader's own row, or a group that it has begun, may exist. */
 		private volatile boolean written;
 
 		/** The state of the reader when its row was deleted. */

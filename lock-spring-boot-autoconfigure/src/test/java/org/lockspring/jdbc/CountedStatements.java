@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 import javax.sql.DataSource;
 
@@ -22,8 +23,17 @@ final class CountedStatements {
 
 	private final Thread thread = Thread.currentThread();
 
+	private IntConsumer before = (index) -> {
+	};
+
 	CountedStatements(DataSource target) {
 		this.target = target;
+	}
+
+	/** Count from zero, and run an action before each statement, with its index. */
+	void beforeEach(IntConsumer action) {
+		this.executed.clear();
+		this.before = action;
 	}
 
 	DataSource dataSource() {
@@ -55,6 +65,7 @@ final class CountedStatements {
 		return (T) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] { type },
 				(proxy, method, arguments) -> {
 					if (method.getName().startsWith("execute") && Thread.currentThread() == this.thread) {
+						this.before.accept(this.executed.size());
 						this.executed.add(target.toString());
 					}
 					Object result = invoke(target, method, arguments);
