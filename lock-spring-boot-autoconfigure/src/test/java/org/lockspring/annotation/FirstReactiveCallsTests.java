@@ -73,7 +73,7 @@ class FirstReactiveCallsTests {
 		try (TestJvm program = TestJvm.start(null,
 				List.of("-XX:+AllowRedefinitionToAddDeleteMethods", "-XX:TieredStopAtLevel=1"), Program.class,
 				List.of())) {
-			program.awaitEnd(Duration.ofMinutes(3));
+			program.awaitEnd();
 			assertThat(program.output()).contains("BLOCKED control", "DONE").containsOnlyOnce("BLOCKED");
 		}
 	}

@@ -65,7 +65,7 @@ class BusyApplicationTests {
 							"etcd lock.etcd.timeout=30s lock.etcd.endpoints=" + EtcdServer.shared().endpoint(),
 							"zookeeper lock.zookeeper.timeout=30s lock.zookeeper.session-timeout=9s lock.zookeeper.connect-string="
 									+ zooKeeper.getConnectString()))) {
-			application.awaitEnd(Duration.ofMinutes(3));
+			application.awaitEnd();
 			output = application.output();
 		}
 	}
@@ -104,7 +104,7 @@ class BusyApplicationTests {
 
 	@Test
 	void threadsOfATemplateThatNobodyClosesEndByThemselves() {
-		unclosed.awaitEnd(Duration.ofMinutes(3));
+		unclosed.awaitEnd();
 		assertThat(unclosed.output()).contains("NO THREADS");
 	}
 

@@ -21,8 +21,6 @@ import static org.awaitility.Awaitility.await;
 @UsesServer("redis")
 class ShutdownTests {
 
-	private static final Duration PATIENCE = Duration.ofSeconds(60);
-
 	private static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
 	private final RedisServer server = RedisServer.start();
@@ -79,7 +77,7 @@ class ShutdownTests {
 		this.server.command("SET", "app:{job}", "another");
 		try (TestJvm program = start("waiter", client, GRACE_PERIOD,
 				"--spring.data.redis.%s.pool.enabled=%s".formatted(client, pooled))) {
-			program.await(PATIENCE, () -> !((List<?>) this.server.command("PUBSUB", "CHANNELS")).isEmpty());
+			program.await(TestJvm.PATIENCE, () -> !((List<?>) this.server.command("PUBSUB", "CHANNELS")).isEmpty());
 			this.server.command("DEL", "app:{job}");
 			this.server.command("PUBLISH", "app:{job}:free", "");
 			program.awaitOutput("IN BODY");
@@ -146,7 +144,7 @@ class ShutdownTests {
 
 	private static void end(TestJvm program) {
 		program.terminate();
-		program.awaitEnd(PATIENCE);
+		program.awaitEnd();
 	}
 
 	private List<String> locks() {

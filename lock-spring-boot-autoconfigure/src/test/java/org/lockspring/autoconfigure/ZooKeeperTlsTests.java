@@ -76,7 +76,7 @@ class ZooKeeperTlsTests {
 				"ssl.trustStore.password=changeit", "ssl.hostnameVerification=false"));
 		TestJvm started = TestJvm.start(ZooKeeperServerMain.class, settings.toString());
 		// A refusal must not be that of a server that is still starting
-		started.await(Duration.ofMinutes(1), () -> listens(port));
+		started.await(TestJvm.PATIENCE, () -> listens(port));
 		return started;
 	}
 

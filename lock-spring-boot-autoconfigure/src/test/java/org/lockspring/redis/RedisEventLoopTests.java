@@ -35,7 +35,7 @@ class RedisEventLoopTests {
 		try (RedisServer server = RedisServer.start();
 				TestJvm program = TestJvm.start(null, List.of("-XX:+AllowRedefinitionToAddDeleteMethods"),
 						Program.class, List.of(String.valueOf(server.port())))) {
-			program.awaitEnd(Duration.ofMinutes(3));
+			program.awaitEnd();
 			assertThat(program.output()).contains("BLOCKED control", "DONE").containsOnlyOnce("BLOCKED");
 		}
 	}

@@ -1,6 +1,5 @@
 package org.lockspring.redis;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -40,12 +39,12 @@ class RedisFairnessTests {
 				instances.forEach((instance) -> instance.awaitOutput(FairnessWorker.READY));
 				// Only turns for which all instances compete count
 				server.command("DEL", FairnessWorker.TURNS);
-				await().atMost(Duration.ofMinutes(2))
+				await().atMost(TestJvm.PATIENCE)
 					.untilAsserted(
 							() -> assertThat(counts(server)).hasSize(INSTANCES).allMatch((turns) -> turns >= TURNS));
 				server.command("SET", FairnessWorker.STOP, "1");
 				for (TestJvm instance : instances) {
-					instance.awaitEnd(Duration.ofMinutes(2));
+					instance.awaitEnd();
 					assertThat(instance.output()).contains(FairnessWorker.DONE);
 				}
 			}

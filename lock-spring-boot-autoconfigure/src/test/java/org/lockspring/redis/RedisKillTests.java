@@ -37,7 +37,7 @@ class RedisKillTests {
 	void processIsKilledAtRandomMoments() {
 		for (int i = 0; i < PROCESSES; i++) {
 			try (TestJvm worker = TestJvm.start(KilledWorker.class, String.valueOf(this.server.port()))) {
-				worker.await(Duration.ofSeconds(60), () -> !isEmpty("app:*:fence"));
+				worker.await(TestJvm.PATIENCE, () -> !isEmpty("app:*:fence"));
 				pause();
 				worker.kill();
 			}

@@ -18,6 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TestJvm implements AutoCloseable {
 
+	/**
+	 * How long to wait for a program. It only detects a hang: beside other tests, a start
+	 * alone can take more than a minute.
+	 */
+	public static final Duration PATIENCE = Duration.ofMinutes(8);
+
 	private static final String CLASS_PATH = System.getProperty("java.class.path");
 
 	private static final List<String> SERIAL_GC = List.of("-XX:+UseSerialGC", "-XX:MetaspaceSize=512m");
@@ -118,7 +124,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @param text what it prints
 	 */
 	public void awaitOutput(String text) {
-		await(Duration.ofMinutes(3), () -> output().contains(text));
+		await(PATIENCE, () -> output().contains(text));
 	}
 
 	/**
@@ -151,11 +157,10 @@ public final class TestJvm implements AutoCloseable {
 
 	/**
 	 * Wait for the end of the program.
-	 * @param timeout the longest wait
 	 * @throws IllegalStateException with the output if it still runs
 	 */
-	public void awaitEnd(Duration timeout) {
-		this.process.await(timeout, () -> !isAlive());
+	public void awaitEnd() {
+		this.process.await(PATIENCE, () -> !isAlive());
 		if (isAlive()) {
 			throw new IllegalStateException("The program still runs: " + output());
 		}

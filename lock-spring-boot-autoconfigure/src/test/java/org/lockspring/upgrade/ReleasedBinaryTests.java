@@ -1,7 +1,6 @@
 package org.lockspring.upgrade;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 
 import org.junit.jupiter.api.Tag;
@@ -32,7 +31,7 @@ class ReleasedBinaryTests {
 
 	private static void assertPassOn(Path library) {
 		try (TestJvm jvm = Release.FIRST.start(library, Program.class, List.of())) {
-			jvm.awaitEnd(Duration.ofMinutes(5));
+			jvm.awaitEnd();
 			assertThat(jvm.output()).containsPattern("(?m)^[1-9]\\d* passed and 0 failed$");
 		}
 	}
