@@ -1,5 +1,6 @@
 package org.lockspring.redis;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,7 +40,7 @@ class RedisFairnessTests {
 				instances.forEach((instance) -> instance.awaitOutput(FairnessWorker.READY));
 				// Only turns for which all instances compete count
 				server.command("DEL", FairnessWorker.TURNS);
-				await().atMost(TestJvm.PATIENCE)
+				await().atMost(Duration.ofMinutes(2))
 					.untilAsserted(
 							() -> assertThat(counts(server)).hasSize(INSTANCES).allMatch((turns) -> turns >= TURNS));
 				server.command("SET", FairnessWorker.STOP, "1");
