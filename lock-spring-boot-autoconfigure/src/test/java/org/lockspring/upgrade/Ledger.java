@@ -41,6 +41,9 @@ final class Ledger implements AutoCloseable {
 			sources.add(SharedReaders.class.getName());
 			sources.add(Submissions.class.getName());
 		}
+		if (compiledAgainst.number() >= 6) {
+			sources.add(StalledDeposits.class.getName());
+		}
 		if (!sources.isEmpty()) {
 			all.add("spring.main.sources=" + String.join(",", sources));
 		}

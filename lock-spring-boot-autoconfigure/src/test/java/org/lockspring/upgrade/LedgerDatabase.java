@@ -6,6 +6,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 import org.lockspring.testing.MariaDbServer;
+import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -19,6 +20,11 @@ record LedgerDatabase(String platform, String url, String user, String password)
 		return new LedgerDatabase("postgresql",
 				"jdbc:postgresql://127.0.0.1:%d/%s".formatted(PostgresServer.port(), database.getDatabaseName()),
 				database.getUser(), database.getPassword());
+	}
+
+	static LedgerDatabase mySql() {
+		DriverManagerDataSource database = MySqlServer.freshDatabase();
+		return new LedgerDatabase("mysql", database.getUrl(), database.getUsername(), database.getPassword());
 	}
 
 	static LedgerDatabase mariaDb() {
@@ -47,7 +53,7 @@ record LedgerDatabase(String platform, String url, String user, String password)
 		return jdbc().queryForList("SELECT balance FROM account ORDER BY name", Integer.class);
 	}
 
-	private JdbcTemplate jdbc() {
+	JdbcTemplate jdbc() {
 		return new JdbcTemplate(new DriverManagerDataSource(this.url, this.user, this.password));
 	}
 

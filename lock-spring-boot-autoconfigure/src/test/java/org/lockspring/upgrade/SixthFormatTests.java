@@ -1,0 +1,91 @@
+package org.lockspring.upgrade;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
+import org.lockspring.testing.TestJvm;
+import org.lockspring.testing.UsesServer;
+
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.transaction.annotation.Propagation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+/**
+ * A rolling upgrade in which each instance reads what the other one stores since the
+ * sixth release: the marks of transactions, and labels in narrow owners.
+ * {@link RollingUpgradeTests} has the default settings, which produce neither.
+ */
+@Tag("slow")
+@Tag("releases")
+class SixthFormatTests {
+
+	static final List<Release> RELEASES = Release.newestOrSince(6);
+
+	@ParameterizedTest
+	@FieldSource("RELEASES")
+	@UsesServer("postgresql")
+	void postgres(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.postgres(), "ALTER TABLE lock_entry ALTER owner TYPE VARCHAR(64)");
+	}
+
+	@ParameterizedTest
+	@FieldSource("RELEASES")
+	@UsesServer("mysql")
+	void mySql(Release release) throws IOException {
+		upgrade(release, LedgerDatabase.mySql(),
+				"ALTER TABLE lock_entry MODIFY owner VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL");
+	}
+
+	private static void upgrade(Release release, LedgerDatabase database, String narrowOwner) throws IOException {
+		List<String> properties = database.install(release, "lock.efficiency.backend=jdbc",
+				"lock.correctness.backend=jdbc", "lock.jdbc.timeout=30s",
+				"lock.fencing.jdbc.terminate-stale-transactions=true");
+		database.jdbc().execute(narrowOwner);
+		try (Ledger old = new Ledger(release, release.jar(), properties)) {
+			old.transfer();
+			try (Ledger current = new Ledger(release, Release.CURRENT, properties)) {
+				current.transfer();
+				for (Propagation inner : List.of(Propagation.REQUIRED, Propagation.REQUIRES_NEW)) {
+					assertTakeover(database, old, current, inner);
+					assertTakeover(database, current, old, inner);
+				}
+				assertLabelIsRead(old, current, "from-old");
+				assertLabelIsRead(current, old, "from-current");
+			}
+		}
+	}
+
+	private static void assertTakeover(LedgerDatabase database, Ledger stalled, Ledger successor, Propagation inner) {
+		int expected = database.balances().get(1) + 1;
+		Future<String> deposit = new SimpleAsyncTaskExecutor().submit(() -> stalled.get("/deposit?inner={i}", inner));
+		await().until(() -> stalled.get("/deposit/state"), "stalled"::equals);
+		database.jdbc().update("UPDATE lock_entry SET expires_at = 0");
+		successor.transfer();
+		assertThat(database.balances()).as("while the holder stalls").containsExactly(-expected, expected);
+		stalled.get("/deposit/resume");
+		assertThat(deposit).succeedsWithin(TestJvm.PATIENCE)
+			.asString()
+			.containsPattern("^org.lockspring.Lock(Lost|OutcomeUnknown)Exception");
+		assertThat(database.balances()).as("after it has woken").containsExactly(-expected, expected);
+	}
+
+	private static void assertLabelIsRead(Ledger first, Ledger second, String order) {
+		Map<String, String> member = Map.of("Login", "gateway", "X-Member", "1");
+		assertThat(first.submit("/submit/body", order + "/", member)).isEqualTo("accepted");
+		// The escape changes the request's digest, but neither its arguments nor its
+		// label
+		assertThat(second.submit("/submit/body", order + "\\/", member)).as("the same label")
+			.contains("LockNotAcquiredException");
+		assertThat(second.submit("/submit/body", order + "/", Map.of("Login", "gateway", "X-Member", "2")))
+			.as("another label")
+			.isEqualTo("accepted");
+	}
+
+}
