@@ -31,6 +31,14 @@ readme_command() {
 	sed -n "s/^\(mvn .*[^ ]\) *# $1\$/\1/p" README.md | grep . || fail "the README has no command '# $1'"
 }
 
+# releases [all]: prints the newest and the first release, or all of them. Each line has the commit, and what japicmp
+# leaves out for it and the later ones
+releases() {
+	awk '/^[0-9]/ { if (commit) print commit, excluded; commit = $2 }
+		/^\t[^#]/ { excluded = excluded $1 ";" }
+		END { print commit, excluded }' .ci/releases | if [[ ${1-} == all ]]; then cat; else sed -n '1p; $p'; fi
+}
+
 # For a step that runs alone
 compile() {
 	[[ -e $work/compiled ]] || "${MAVEN[@]}" -q test-compile

@@ -35,7 +35,7 @@ import static org.assertj.core.api.Assertions.entry;
 record Release(int number, String commit) {
 
 	/** The releases in {@code .ci/releases}, oldest first. */
-	static final List<Release> ALL = Manual.read(Path.of("../.ci/releases"))
+	private static final List<Release> ALL = Manual.read(Path.of("../.ci/releases"))
 		.lines()
 		.filter((line) -> line.matches("\\d.*"))
 		.map((line) -> line.split(" ", 2))
@@ -57,14 +57,20 @@ record Release(int number, String commit) {
 
 	private static final Map<Release, Path> compiled = new ConcurrentHashMap<>();
 
-	/** Return the release with this number, and all later ones. */
+	/**
+	 * Return the release with this number, and all later ones. Only a full run includes
+	 * those between the first and the newest, so that a further release adds no time.
+	 */
 	static List<Release> since(int number) {
-		return ALL.subList(number - 1, ALL.size());
+		return ALL.stream()
+			.skip(number - 1L)
+			.filter((release) -> Repetitions.isFull() || release.number == 1 || release.number == ALL.size())
+			.toList();
 	}
 
-	/** As {@link #since} in a full run, and otherwise only the newest release. */
-	static List<Release> newestOrSince(int number) {
-		return since(Repetitions.isFull() ? number : ALL.size());
+	/** Return all releases in a full run, and otherwise only the newest one. */
+	static List<Release> newestOrAll() {
+		return since(Repetitions.isFull() ? 1 : ALL.size());
 	}
 
 	private List<Class<?>> programs() {

@@ -27,6 +27,7 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Runs the same programs on the releases since the third and on the current library. Each
@@ -68,7 +69,7 @@ class ReleasedBehaviorTests {
 		programs.addAll(SmallPrograms.generate(SEED, Repetitions.count("upgrade.programs", 40, 100)));
 		programs.add(SmallProgram.parse("ONCE VALIDATED AROUND@: DONE INVALID DONE"));
 		Path list = Files.write(folder.resolve("programs"), programs.stream().map(SmallProgram::toString).toList());
-		Path classes = Release.THIRD.compile(sources(folder));
+		Path classes = RELEASES.get(0).compile(sources(folder));
 		Map<Path, TestJvm> jvms = new HashMap<>();
 		try (RedisServer redis = RedisServer.start()) {
 			for (Path library : Stream.concat(RELEASES.stream().map(Release::jar), Stream.of(Release.CURRENT))
@@ -124,6 +125,7 @@ class ReleasedBehaviorTests {
 	@ParameterizedTest
 	@FieldSource("BROKEN_BY_FOURTH")
 	void breakOfTheFourthReleaseIsFound(String program) {
+		assumeTrue(Repetitions.isFull(), "Only a full run has the older releases");
 		assertThat(compare(BROKEN_BY_FOURTH.indexOf(program), Release.THIRD, Release.FOURTH.jar()))
 			.anyMatch((difference) -> !Correction.explain(difference));
 	}
@@ -131,6 +133,7 @@ class ReleasedBehaviorTests {
 	@ParameterizedTest
 	@FieldSource("BROKEN_BY_FIFTH")
 	void breakOfTheFifthReleaseIsFound(String program) {
+		assumeTrue(Repetitions.isFull(), "Only a full run has the older releases");
 		assertThat(compare(programs.indexOf(SmallProgram.parse(program)), Release.FOURTH, Release.FIFTH.jar()))
 			.anyMatch((difference) -> !Correction.explain(difference));
 	}

@@ -39,15 +39,12 @@ import static org.awaitility.Awaitility.await;
 @Tag("releases")
 class ReleasedNamesTests {
 
-	static final List<Release> ALL = Release.ALL;
+	static final List<Release> SINCE_FIRST = Release.since(1);
 
 	static final List<Release> SINCE_SECOND = Release.since(2);
 
-	/** For the slower checks, which each release has passed against its predecessors. */
-	static final List<Release> NEWEST_OR_SINCE_SECOND = Release.newestOrSince(2);
-
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("SINCE_FIRST")
 	void propertiesKeepTheirNamesAndDefaults(Release release) throws IOException {
 		assertThat(defaults(release.jar())).containsEntry("lock.ttl", "30s");
 		Map<String, String> released = new HashMap<>(defaults(release.jar()));
@@ -74,7 +71,7 @@ class ReleasedNamesTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("SINCE_FIRST")
 	void autoConfigurationsCanStillBeExcluded(Release release) throws IOException {
 		String imports = "META-INF/spring/" + AutoConfiguration.class.getName() + ".imports";
 		assertThat(Release.read(Release.CURRENT, imports).lines())
@@ -111,7 +108,7 @@ class ReleasedNamesTests {
 
 	/** japicmp accepts a constant that is no longer public. */
 	@ParameterizedTest
-	@FieldSource("NEWEST_OR_SINCE_SECOND")
+	@FieldSource("SINCE_SECOND")
 	void constantsStayPublic(Release release) throws IOException {
 		List<String> released = publicFields(release.jar());
 		assertThat(released).contains("org.lockspring.core.LockShutdown.PHASE");
@@ -134,7 +131,7 @@ class ReleasedNamesTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("NEWEST_OR_SINCE_SECOND")
+	@FieldSource("SINCE_SECOND")
 	@UsesServer({ "redis", "postgresql" })
 	void metersAndEndpointsKeepTheirFields(Release release) throws IOException {
 		Set<String> released = observe(release, release.jar());

@@ -30,7 +30,7 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * One application in two JVMs, with a released jar and with the current library, on the
- * tables and rows of the release. Except in a full run, older releases use only Redis and
+ * tables and rows of the release. Except in a full run, the first release uses only Redis and
  * PostgreSQL.
  */
 @Tag("slow")
@@ -38,13 +38,13 @@ import static org.awaitility.Awaitility.await;
 @UsesServer("postgresql")
 class RollingUpgradeTests {
 
-	static final List<Release> ALL = Release.ALL;
+	static final List<Release> SINCE_FIRST = Release.since(1);
 
-	static final List<Release> NEWEST_OR_ALL = Release.newestOrSince(1);
+	static final List<Release> NEWEST_OR_ALL = Release.newestOrAll();
 
-	static final List<Release> NEWEST_OR_SINCE_SECOND = Release.newestOrSince(2);
+	static final List<Release> SINCE_SECOND = Release.since(2);
 
-	static final List<Release> NEWEST_OR_SINCE_FOURTH = Release.newestOrSince(4);
+	static final List<Release> SINCE_FOURTH = Release.since(4);
 
 	private static final int TRANSFERS = 10;
 
@@ -57,7 +57,7 @@ class RollingUpgradeTests {
 			"lockAssumptionReport", "lockTableCheck", "fenceTableCheck", "transactionFenceRegistrar");
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("SINCE_FIRST")
 	@UsesServer("redis")
 	void redis(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "redis", "spring.data.redis.port=" + RedisServer.shared().port());
@@ -95,7 +95,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("NEWEST_OR_SINCE_FOURTH")
+	@FieldSource("SINCE_FOURTH")
 	@UsesServer("mongodb")
 	void mongoDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "mongodb", "lock.mongodb.timeout=30s",
@@ -103,7 +103,7 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("ALL")
+	@FieldSource("SINCE_FIRST")
 	void jdbcOnPostgres(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "jdbc");
 	}
@@ -116,13 +116,13 @@ class RollingUpgradeTests {
 	}
 
 	@ParameterizedTest
-	@FieldSource("NEWEST_OR_SINCE_SECOND")
+	@FieldSource("SINCE_SECOND")
 	void transactionOnPostgres(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.postgres(), "transaction");
 	}
 
 	@ParameterizedTest
-	@FieldSource("NEWEST_OR_SINCE_SECOND")
+	@FieldSource("SINCE_SECOND")
 	@UsesServer("mariadb")
 	void transactionOnMariaDb(Release release) throws IOException {
 		upgrade(release, LedgerDatabase.mariaDb(), "transaction");

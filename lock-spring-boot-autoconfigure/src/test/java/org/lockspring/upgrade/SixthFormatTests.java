@@ -26,7 +26,7 @@ import static org.awaitility.Awaitility.await;
 @Tag("releases")
 class SixthFormatTests {
 
-	static final List<Release> RELEASES = Release.newestOrSince(6);
+	static final List<Release> RELEASES = Release.since(6);
 
 	@ParameterizedTest
 	@FieldSource("RELEASES")
