@@ -7,6 +7,7 @@ import javax.sql.DataSource
 import kotlinx.coroutines.CancellationException
 import kotlinx.coroutines.CompletableDeferred
 import kotlinx.coroutines.Deferred
+import kotlinx.coroutines.DelicateCoroutinesApi
 import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.GlobalScope
 import kotlinx.coroutines.Job
@@ -61,6 +62,7 @@ private fun isLocked(key: String) = redis.command("EXISTS", "app:{$key}") == 1L
 /** Functions that suspend, on a real Redis. */
 @Tag("extended")
 @UsesServer("redis")
+@OptIn(DelicateCoroutinesApi::class) // with GlobalScope, a call that fails does not cancel its test
 class SuspendFunctionTests {
 
     private val runner = ApplicationContextRunner()
@@ -204,7 +206,7 @@ class SuspendFunctionTests {
                 assertThat(context).hasNotFailed()
                 val token = runBlocking { context.getBean(Ledger::class.java).write() }
                 val jdbc = context.getBean(JdbcTemplate::class.java)
-                assertThat(jdbc.queryForObject("SELECT token FROM lock_fence", Long::class.java))
+                assertThat(jdbc.queryForObject("SELECT token FROM lock_fence", Long::class.java)!!)
                     .isEqualTo(token.value())
             }
     }
