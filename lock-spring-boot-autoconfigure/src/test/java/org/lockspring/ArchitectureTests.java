@@ -33,6 +33,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.ArchTests;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.CompositeArchRule;
@@ -338,6 +339,9 @@ class ArchitectureTests {
 		.areDeclaredInClassesThat(areReachable())
 		.and(arePublicOrProtected())
 		.should(nameOnlyPublicTypes());
+
+	@ArchTest
+	static final ArchTests internalTypes = ArchTests.in(InternalTypeRules.class);
 
 	@ArchTest
 	static final ArchRule autoConfigurationsArePublicAndFinal = classes().that()
@@ -712,7 +716,7 @@ class ArchitectureTests {
 		return DescribedPredicate.describe("are reachable from outside", ArchitectureTests::isReachable);
 	}
 
-	private static boolean isReachable(JavaClass type) {
+	static boolean isReachable(JavaClass type) {
 		return (type.getModifiers().contains(JavaModifier.PUBLIC)
 				|| type.getModifiers().contains(JavaModifier.PROTECTED))
 				&& type.getEnclosingClass().map(ArchitectureTests::isReachable).orElse(true);
