@@ -13,6 +13,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.VirtualTime;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
@@ -40,6 +41,7 @@ class RedisRoundTripTests {
 
 	@ParameterizedTest
 	@Tag("slow")
+	@Tag("alone")
 	@CsvSource({ "EFFICIENCY, 0.3", "CORRECTNESS, 0.5" })
 	void sixteenThreadsOfOneProcessThatWantOneLockPassItOn(LockMode mode, double most) {
 		LockRequest request = LockRequest.of("k").withMode(mode).withWaitTime(Duration.ofMinutes(1));
@@ -65,30 +67,25 @@ class RedisRoundTripTests {
 	@Test
 	@Tag("slow")
 	void tenThousandLeasesAreRenewedWithAHundredAndTenCommands() {
-		Duration ttl = Duration.ofSeconds(30);
-		List<LockLease> leases = new ArrayList<>();
-		try {
+		Duration ttl = LongTtl.VALUE;
+		VirtualTime time = new VirtualTime();
+		try (LockTemplate locks = time.template(this.process.backend(), LongTtl.settings("app"))) {
+			List<LockLease> leases = new ArrayList<>();
 			for (int i = 0; i < 10_000; i++) {
-				LockRequest request = LockRequest.of("k" + i).withMode(LockMode.values()[i % 2]).withTtl(ttl);
-				leases.add(this.template.acquire(request));
+				leases.add(locks.acquireDetached(LockRequest.of("k" + i).withMode(LockMode.values()[i % 2])));
+				// Each is due at another time, within a tenth of the ttl
+				time.advance(ttl.dividedBy(100_000));
 			}
-			this.server.command("CONFIG", "RESETSTAT");
-			double first = commandsForTenThousand();
-			this.server.command("CONFIG", "RESETSTAT");
-			double second = commandsForTenThousand();
-			assertThat(first).as("in the first interval").isLessThanOrEqualTo(110);
-			assertThat(second).as("in the second interval").isLessThanOrEqualTo(110);
+			for (int interval : List.of(1, 2)) {
+				this.server.command("CONFIG", "RESETSTAT");
+				time.advance(ttl.dividedBy(3));
+				await().until(() -> locks.locks().stream().allMatch((lock) -> lock.renewals() == interval));
+				assertThat(calls("pexpire")).isEqualTo(10_000);
+				assertThat(calls("evalsha") + calls("eval")).as("in interval %d", interval).isLessThanOrEqualTo(110);
+			}
 			assertThat(leases).allMatch(LockLease::isValid);
-		}
-		finally {
 			leases.forEach(LockLease::close);
 		}
-	}
-
-	/** What is renewed already for the next time while this looks is counted in. */
-	private double commandsForTenThousand() {
-		await().pollInterval(Duration.ofMillis(500)).until(() -> calls("pexpire") >= 10_000);
-		return (calls("evalsha") + calls("eval")) * 10_000.0 / calls("pexpire");
 	}
 
 	private long calls(String command) {

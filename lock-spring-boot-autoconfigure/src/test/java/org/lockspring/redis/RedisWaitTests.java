@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -23,6 +23,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.VirtualTime;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -38,6 +39,18 @@ class RedisWaitTests {
 
 	private static final String NAME = "app:{k}";
 
+	private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+	private final VirtualTime time = new VirtualTime() {
+
+		/** A subscription would block the client's event loop. */
+		@Override
+		public void execute(Runnable task) {
+			new Thread(task).start();
+		}
+
+	};
+
 	private final RedisServer server = RedisServer.start();
 
 	private final List<AutoCloseable> open = new ArrayList<>();
@@ -50,47 +63,39 @@ class RedisWaitTests {
 		this.server.close();
 	}
 
+	/** The waiter's clock stands still, so only a signal can wake it. */
 	@ParameterizedTest
 	@EnumSource
 	void waiterIsWokenByTheRelease(RedisDriver driver) {
 		for (LockMode mode : LockMode.values()) {
 			LockTemplate here = template(process(driver).backend());
 			Witness witness = new Witness(process(driver).backend());
-			LockTemplate there = template(witness);
-			List<String> lastTries = new ArrayList<>();
-			for (int i = 0; i < 10; i++) {
+			LockTemplate there = templateOnVirtualTime(witness);
+			for (int round = 1; round <= 3; round++) {
 				LockLease held = here.acquire(request(mode));
-				CompletableFuture<Void> waiting = waiter(there, mode);
-				// It asks once more when the subscription is in force
-				await().until(() -> witness.refused.get() > 0);
-				witness.tries.set(0);
-				witness.signals.set(0);
+				CompletableFuture<Void> waiting = subscribedWaiter(there, witness, mode);
 				held.close();
-				waiting.join();
-				witness.refused.set(0);
-				// The release of the waiter itself may be noticed as well
-				assertThat(witness.signals).hasValueLessThanOrEqualTo(2);
-				lastTries.add(witness.lastTry.get());
+				assertThat(waiting).succeedsWithin(PATIENCE);
+				// For its subscription, the holder's release, and maybe its own
+				assertThat(witness.signals).hasValueLessThanOrEqualTo(3 * round);
 			}
-			// If the machine stands still, the timer may be faster than the signal
-			assertThat(lastTries).filteredOn("after a signal"::equals).hasSizeGreaterThanOrEqualTo(7);
 		}
 	}
 
 	@Test
 	void waiterOfACrashedHolderIsWokenByItsTimer() {
-		RedisDriver.Process crashing = RedisDriver.LETTUCE.process(this.server.port());
-		LockTemplate here = template(crashing.backend());
+		this.server.command("SET", NAME, "crashed", "EX", "3600");
 		Witness witness = new Witness(process(RedisDriver.LETTUCE).backend());
-		LockLease crashed = here
-			.acquire(request(LockMode.CORRECTNESS).withTtl(Duration.ofMillis(1500)).withAutoRenew(false));
-		CompletableFuture<Void> waiting = waiter(template(witness), LockMode.CORRECTNESS);
-		crashing.close();
+		CompletableFuture<Void> waiting = subscribedWaiter(templateOnVirtualTime(witness), witness,
+				LockMode.CORRECTNESS);
+		advanceUntil(() -> this.time.now() >= Duration.ofMillis(1500).toNanos());
+		// Two at the start, and then pauses of at least 400 ms
+		assertThat(witness.tries).hasValueLessThanOrEqualTo(5);
+		this.server.command("PEXPIRE", NAME, "1");
+		advanceUntil(waiting::isDone);
 		waiting.join();
 		// It is notified only of its own subscription and of its own release
 		assertThat(witness.signals).hasValueLessThanOrEqualTo(2);
-		assertThat(witness.tries.get()).isLessThan(10);
-		crashed.close();
 	}
 
 	@ParameterizedTest
@@ -165,6 +170,22 @@ class RedisWaitTests {
 		assertThat(this.server.info("cmdstat_eval")).isNotEmpty();
 	}
 
+	private void advanceUntil(BooleanSupplier condition) {
+		await().pollInterval(Duration.ofMillis(10)).until(() -> {
+			this.time.advance(Duration.ofMillis(50));
+			return condition.getAsBoolean();
+		});
+	}
+
+	/** A waiter asks a second time when its subscription is in force. */
+	private static CompletableFuture<Void> subscribedWaiter(LockTemplate template, Witness witness, LockMode mode) {
+		witness.refused.set(0);
+		CompletableFuture<Void> waiting = CompletableFuture
+			.runAsync(() -> template.execute(request(mode).withWaitTime(LongTtl.VALUE), (lease) -> null));
+		await().until(() -> witness.refused.get() >= 2);
+		return waiting;
+	}
+
 	private static CompletableFuture<Void> waiter(LockTemplate template, LockMode mode) {
 		return CompletableFuture.runAsync(() -> template.execute(request(mode), (lease) -> null));
 	}
@@ -185,7 +206,13 @@ class RedisWaitTests {
 		return template;
 	}
 
-	/** Tells why each try was made, and otherwise does nothing. */
+	private LockTemplate templateOnVirtualTime(LockBackend backend) {
+		LockTemplate template = this.time.template(backend, SETTINGS);
+		this.open.add(0, template);
+		return template;
+	}
+
+	/** Counts tries and signals, and otherwise does nothing. */
 	private static final class Witness implements LockBackend {
 
 		private final RedisLockBackend backend;
@@ -195,8 +222,6 @@ class RedisWaitTests {
 		private final AtomicInteger signals = new AtomicInteger();
 
 		private final AtomicInteger refused = new AtomicInteger();
-
-		private final AtomicReference<String> lastTry = new AtomicReference<>();
 
 		Witness(RedisLockBackend backend) {
 			this.backend = backend;
@@ -215,10 +240,8 @@ class RedisWaitTests {
 		@Override
 		public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
 			this.tries.incrementAndGet();
-			boolean listens = this.signals.get() > 0;
-			this.lastTry.set(listens ? "after a signal" : "by timer");
 			return this.backend.acquire(attempt).thenApply((acquisition) -> {
-				if (listens && acquisition instanceof Acquisition.Busy) {
+				if (acquisition instanceof Acquisition.Busy) {
 					this.refused.incrementAndGet();
 				}
 				return acquisition;
