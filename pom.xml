@@ -81,6 +81,8 @@
 		<forkCount>3</forkCount>
 		<!-- Tags of tests that only a profile runs -->
 		<tests.excluded>extended,slow,large-model</tests.excluded>
+		<!-- A test method that takes longer counts as hung -->
+		<test.timeout-seconds>300</test.timeout-seconds>
 		<!-- The campaign, the benchmarks and the stacks use the servers of the tests: their profiles set "package" -->
 		<test-jar.phase>none</test-jar.phase>
 		<!-- Only the sample is an application: spring-boot:run with -am passes the other modules by -->
@@ -278,6 +280,11 @@
 						<!-- No test runs long enough for the optimizing compiler to pay. Without it, the code cache
 							would shrink to 48 MB, and the JVM would compile the same methods again and again -->
 						<argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=512m</argLine>
+						<systemPropertyVariables>
+							<junit.jupiter.execution.timeout.default>${test.timeout-seconds}</junit.jupiter.execution.timeout.default>
+							<junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
+							<junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+						</systemPropertyVariables>
 					</configuration>
 				</plugin>
 				<plugin>
@@ -400,6 +407,19 @@
 				<!-- More than processors, because these tests often wait for a server -->
 				<forkCount>4</forkCount>
 				<tests.excluded>releases,large-model</tests.excluded>
+			</properties>
+		</profile>
+		<profile>
+			<!-- All repetitions: see docs/internals/testing.md -->
+			<id>full</id>
+			<activation>
+				<property>
+					<name>test.full</name>
+					<value>true</value>
+				</property>
+			</activation>
+			<properties>
+				<test.timeout-seconds>1200</test.timeout-seconds>
 			</properties>
 		</profile>
 		<profile>
@@ -602,6 +622,7 @@
 			<id>redlock-model</id>
 			<properties>
 				<tests.excluded>releases</tests.excluded>
+				<test.timeout-seconds>86400</test.timeout-seconds>
 			</properties>
 			<build>
 				<pluginManagement>

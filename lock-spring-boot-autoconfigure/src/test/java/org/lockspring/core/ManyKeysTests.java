@@ -1,16 +1,13 @@
 package org.lockspring.core;
 
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -19,6 +16,7 @@ import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -33,13 +31,11 @@ class ManyKeysTests {
 
 	@Test
 	@Tag("slow")
-	@Timeout(240)
 	void millionKeysUsedOnceLeaveNothing() throws Exception {
 		run("memory", 1_000_000, 0, false);
 	}
 
 	@Test
-	@Timeout(240)
 	@Tag("slow")
 	void fiftyThousandKeysOnRedisLeaveNothing() throws Exception {
 		try (RedisServer server = RedisServer.start()) {
@@ -49,7 +45,6 @@ class ManyKeysTests {
 	}
 
 	@Test
-	@Timeout(240)
 	@Tag("slow")
 	void hundredThousandLeasesAreHeldAndClosedInASmallHeap() throws Exception {
 		try (RedisServer server = RedisServer.start()) {
@@ -58,20 +53,12 @@ class ManyKeysTests {
 		}
 	}
 
-	private static void run(String backend, int keys, int port, boolean together)
-			throws IOException, InterruptedException {
-		String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-		Process process = new ProcessBuilder(java, together ? "-Xmx256m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError",
-				"-cp", System.getProperty("java.class.path"), ManyKeysTests.class.getName(), backend,
-				String.valueOf(keys), String.valueOf(port), String.valueOf(together))
-			.inheritIO()
-			.start();
-		try {
-			assertThat(process.waitFor(220, TimeUnit.SECONDS)).as("ended").isTrue();
-			assertThat(process.exitValue()).as("exit code").isZero();
-		}
-		finally {
-			process.destroyForcibly();
+	private static void run(String backend, int keys, int port, boolean together) {
+		try (TestJvm program = TestJvm.start(null,
+				List.of(together ? "-Xmx256m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError"), ManyKeysTests.class,
+				List.of(backend, String.valueOf(keys), String.valueOf(port), String.valueOf(together)))) {
+			program.awaitOutput("NOTHING IS LEFT");
+			program.awaitEnd();
 		}
 	}
 
@@ -106,6 +93,7 @@ class ManyKeysTests {
 		else {
 			await().untilAsserted(() -> assertThat(map(field(store, "channels"), "channels")).isEmpty());
 		}
+		System.out.println("NOTHING IS LEFT");
 		System.exit(0);
 	}
 

@@ -1,5 +1,7 @@
 package org.lockspring.testing;
 
+import java.time.Duration;
+
 /**
  * The pause between two looks at a condition.
  */
@@ -8,9 +10,10 @@ final class Pause {
 	private Pause() {
 	}
 
-	static void shortly() {
+	/** The pause grows with the wait, since each look reads a log or connects. */
+	static void after(Duration waited) {
 		try {
-			Thread.sleep(5);
+			Thread.sleep(Math.min(5 + waited.toMillis() / 50, 50));
 		}
 		catch (InterruptedException ex) {
 			Thread.currentThread().interrupt();

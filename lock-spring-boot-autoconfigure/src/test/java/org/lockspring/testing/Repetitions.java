@@ -14,9 +14,14 @@ public final class Repetitions {
 		return Boolean.getBoolean("test.full");
 	}
 
+	/** Return the count for this kind of run. */
+	public static int count(int usual, int full) {
+		return isFull() ? full : usual;
+	}
+
 	/** Return a test's own system property, or else the count for this kind of run. */
 	public static int count(String property, int usual, int full) {
-		return Integer.getInteger(property, isFull() ? full : usual);
+		return Integer.getInteger(property, count(usual, full));
 	}
 
 	/** Return {@code -Dtest.seed}, or else the fixed seed. */

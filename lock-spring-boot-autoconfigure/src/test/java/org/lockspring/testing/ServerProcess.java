@@ -3,6 +3,7 @@ package org.lockspring.testing;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -145,13 +146,15 @@ final class ServerProcess {
 	boolean await(Duration timeout, BooleanSupplier condition) {
 		long start = System.nanoTime();
 		while (System.nanoTime() - start < timeout.toNanos()) {
+			// Its last output may be what the condition waits for
+			boolean ended = !this.process.isAlive();
 			if (condition.getAsBoolean()) {
 				return true;
 			}
-			if (!this.process.isAlive()) {
+			if (ended) {
 				return false;
 			}
-			Pause.shortly();
+			Pause.after(Duration.ofNanos(System.nanoTime() - start));
 		}
 		return false;
 	}
@@ -224,7 +227,8 @@ final class ServerProcess {
 
 	String log() {
 		try {
-			return Files.readString(this.log);
+			// Unlike readString, this accepts a character that is only half written
+			return new String(Files.readAllBytes(this.log), StandardCharsets.UTF_8);
 		}
 		catch (IOException ex) {
 			return "";

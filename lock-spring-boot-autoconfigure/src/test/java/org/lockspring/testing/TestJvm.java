@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +23,18 @@ public final class TestJvm implements AutoCloseable {
 	 * How long to wait for a program. It only detects a hang: beside other tests, a start
 	 * alone can take more than a minute.
 	 */
-	public static final Duration PATIENCE = Duration.ofMinutes(8);
+	public static final Duration PATIENCE = Duration.ofMinutes(3);
 
 	private static final String CLASS_PATH = System.getProperty("java.class.path");
 
 	private static final List<String> SERIAL_GC = List.of("-XX:+UseSerialGC", "-XX:MetaspaceSize=512m");
+
+	/** These save processor time at the start. A full run verifies all bytecode. */
+	private static final List<String> QUICK_START = Repetitions.isFull() ? SERIAL_GC
+			: Stream
+				.concat(SERIAL_GC.stream(),
+						Stream.of("-Xmn256m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"))
+				.toList();
 
 	private final Path directory = ServerProcess.newDirectory("jvm");
 
@@ -51,7 +59,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(Class<?> program, String... arguments) {
-		return new TestJvm(List.of(), SERIAL_GC, CLASS_PATH, program, List.of(arguments));
+		return new TestJvm(List.of(), QUICK_START, CLASS_PATH, program, List.of(arguments));
 	}
 
 	/**
@@ -77,6 +85,11 @@ public final class TestJvm implements AutoCloseable {
 	 */
 	public static TestJvm start(String classPath, Class<?> program, List<String> arguments) {
 		return new TestJvm(List.of(), SERIAL_GC, classPath, program, arguments);
+	}
+
+	/** Start a program with another class path, unless its linkage is under test. */
+	public static TestJvm startUnverified(String classPath, Class<?> program, List<String> arguments) {
+		return new TestJvm(List.of(), QUICK_START, classPath, program, arguments);
 	}
 
 	/**
@@ -115,7 +128,7 @@ public final class TestJvm implements AutoCloseable {
 	 */
 	public void await(Duration timeout, BooleanSupplier condition) {
 		if (!this.process.await(timeout, condition)) {
-			throw new IllegalStateException("The program does not get there: " + output());
+			throw failure("The program does not get there");
 		}
 	}
 
@@ -162,8 +175,25 @@ public final class TestJvm implements AutoCloseable {
 	public void awaitEnd() {
 		this.process.await(PATIENCE, () -> !isAlive());
 		if (isAlive()) {
-			throw new IllegalStateException("The program still runs: " + output());
+			throw failure("The program still runs");
 		}
+	}
+
+	/**
+	 * Describe a failure by the program's output. If it still runs, those of its threads
+	 * that are in our code come first.
+	 */
+	public IllegalStateException failure(String problem) {
+		int printed = output().length();
+		if (isAlive()) {
+			dumpThreads();
+			// A paused program prints nothing
+			this.process.await(Duration.ofSeconds(30), () -> output().indexOf("JNI global refs", printed) >= 0);
+		}
+		String threads = Arrays.stream(output().substring(printed).split("\n\n"))
+			.filter((thread) -> thread.contains("at org.lockspring."))
+			.collect(Collectors.joining("\n"));
+		return new IllegalStateException("%s.%n%s%nIts output: %s".formatted(problem, threads, output()));
 	}
 
 	public boolean isAlive() {

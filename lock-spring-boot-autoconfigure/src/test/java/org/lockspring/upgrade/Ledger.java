@@ -1,7 +1,7 @@
 package org.lockspring.upgrade;
 
+import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +11,10 @@ import java.util.regex.Pattern;
 
 import org.lockspring.LockMode;
 import org.lockspring.testing.TestJvm;
+import org.springframework.http.HttpRequest;
 import org.springframework.http.MediaType;
+import org.springframework.http.client.ClientHttpRequestExecution;
+import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.client.RestClient;
@@ -54,8 +57,24 @@ final class Ledger implements AutoCloseable {
 		this.jvm.awaitOutput(" READY");
 		String port = PORT.matcher(this.jvm.output()).results().findFirst().orElseThrow().group(1);
 		SimpleClientHttpRequestFactory requests = new SimpleClientHttpRequestFactory();
-		requests.setReadTimeout(Duration.ofMinutes(3));
-		return RestClient.builder().requestFactory(requests).baseUrl("http://127.0.0.1:" + port).build();
+		requests.setReadTimeout(TestJvm.PATIENCE);
+		return RestClient.builder()
+			.requestFactory(requests)
+			.requestInterceptor(this::send)
+			.baseUrl("http://127.0.0.1:" + port)
+			.build();
+	}
+
+	private ClientHttpResponse send(HttpRequest request, byte[] body, ClientHttpRequestExecution execution) {
+		try {
+			ClientHttpResponse response = execution.execute(request, body);
+			// Waits for the response
+			response.getStatusCode();
+			return response;
+		}
+		catch (IOException ex) {
+			throw this.jvm.failure(request.getURI() + " has failed with " + ex);
+		}
 	}
 
 	String get(String path, Object... variables) {

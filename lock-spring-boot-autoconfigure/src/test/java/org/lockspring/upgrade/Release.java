@@ -100,7 +100,10 @@ record Release(int number, String commit) {
 
 	/** Start a JVM with {@linkplain #compile compiled} programs. */
 	static TestJvm start(Path classes, Path library, Class<?> program, List<String> arguments) {
-		return TestJvm.start(classes + File.pathSeparator + classPath(library), program, arguments);
+		String classPath = classes + File.pathSeparator + classPath(library);
+		// The ledger starts dozens of times, and the other programs test the linkage
+		return (program == LedgerProgram.class) ? TestJvm.startUnverified(classPath, program, arguments)
+				: TestJvm.start(classPath, program, arguments);
 	}
 
 	static Path source(Class<?> program) {

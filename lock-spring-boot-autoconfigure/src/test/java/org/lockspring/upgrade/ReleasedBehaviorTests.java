@@ -3,7 +3,6 @@ package org.lockspring.upgrade;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -78,7 +77,8 @@ class ReleasedBehaviorTests {
 						List.of(list.toString(), results(folder, library).toString(), String.valueOf(redis.port()))));
 			}
 			jvms.forEach((library, jvm) -> {
-				jvm.await(Duration.ofSeconds(600L + 3L * programs.size()), () -> jvm.output().contains("ALL RAN"));
+				IntStream.rangeClosed(1, programs.size()).forEach((i) -> jvm.awaitOutput("PROGRAM " + i + " RAN"));
+				jvm.awaitOutput("ALL RAN");
 				seen.put(library, JsonMapper.shared().readValue(results(folder, library), new TypeReference<>() {
 				}));
 			});

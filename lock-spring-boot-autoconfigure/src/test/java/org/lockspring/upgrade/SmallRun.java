@@ -79,6 +79,7 @@ final class SmallRun {
 				Class<?> job = Class.forName(SmallRun.class.getPackageName() + ".Job" + results.size());
 				results.add(new SmallRun(program, application, job).run(arguments[2]));
 			}
+			System.out.println("PROGRAM " + results.size() + " RAN");
 		}
 		JsonMapper.shared().writeValue(Path.of(arguments[1]), results);
 		System.out.println("ALL RAN");
