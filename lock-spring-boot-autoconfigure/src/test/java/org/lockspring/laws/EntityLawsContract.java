@@ -34,9 +34,12 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class EntityLawsContract {
 
+	private final Database database;
+
 	private final EntityPrograms programs;
 
 	EntityLawsContract(Database database) {
+		this.database = database;
 		this.programs = new EntityPrograms(database);
 	}
 
@@ -47,7 +50,8 @@ abstract class EntityLawsContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(200)).containsKeys("transparent", "serial");
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(this.database, 200)).containsKeys("transparent",
+				"serial");
 	}
 
 	@ParameterizedTest

@@ -39,11 +39,14 @@ abstract class JournalContract {
 
 	private static final LockRequest REQUEST = LockRequest.of(Journal.KEY).withMode(LockMode.CORRECTNESS);
 
+	private final Database database;
+
 	private final JournalPrograms programs;
 
 	private final int count;
 
 	JournalContract(Database database, int count) {
+		this.database = database;
 		this.programs = new JournalPrograms(database);
 		this.count = count;
 	}
@@ -60,8 +63,8 @@ abstract class JournalContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(this.count)).containsKeys("transparent", "serial",
-				"outcome unknown", "lost, nothing committed");
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(this.database, this.count))
+			.containsKeys("transparent", "serial", "outcome unknown", "lost, nothing committed");
 	}
 
 	@ParameterizedTest

@@ -42,8 +42,8 @@ abstract class MappingLawsContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(200)).containsKeys("transparent", "serial",
-				"refused", "left alone");
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(this.database, 200)).containsKeys("transparent",
+				"serial", "refused", "left alone");
 	}
 
 	@ParameterizedTest

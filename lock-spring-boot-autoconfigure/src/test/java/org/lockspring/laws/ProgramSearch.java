@@ -12,6 +12,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * Searches a family of programs for violations, and shrinks them. The system properties
@@ -23,11 +24,16 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 	private static final int CANDIDATES = 20_000;
 
 	/**
-	 * Check programs that cover every valid pair of values, then random ones.
+	 * Check programs that cover every valid pair of values, then random ones. H2 and
+	 * MariaDB would repeat those of PostgreSQL and MySQL, so they search only on request.
 	 * @param programs how many a full run checks at least
 	 * @return the number of programs with each verdict
 	 */
-	Map<String, Integer> assertLawsHold(int programs) {
+	Map<String, Integer> assertLawsHold(Database database, int programs) {
+		assumeTrue(
+				database == Database.POSTGRESQL || database == Database.MYSQL || Repetitions.isFull()
+						|| Integer.getInteger("laws.programs") != null,
+				"Only with -Dtest.full=true or -Dlaws.programs");
 		long seed = Repetitions.seed("laws.seed", 1);
 		Random random = new Random(seed);
 		Set<List<Enum<?>>> pairs = new HashSet<>();

@@ -1,5 +1,7 @@
 package org.lockspring.laws;
 
+import java.util.Locale;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,7 +40,8 @@ abstract class ReactiveLawsContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(programs())).containsKeys("transparent",
+		Database product = Database.valueOf(this.database.platform().toUpperCase(Locale.ROOT));
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(product, programs())).containsKeys("transparent",
 				"returned");
 	}
 

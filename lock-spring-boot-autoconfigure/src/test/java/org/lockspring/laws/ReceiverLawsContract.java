@@ -55,7 +55,8 @@ abstract class ReceiverLawsContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(100)).containsKeys("accepted", "refused: stale");
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(database(), 100)).containsKeys("accepted",
+				"refused: stale");
 	}
 
 	@ParameterizedTest

@@ -12,9 +12,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class RequestLawsContract {
 
+	private final Database database;
+
 	private final RequestPrograms programs;
 
 	RequestLawsContract(Database database) {
+		this.database = database;
 		this.programs = new RequestPrograms(database);
 	}
 
@@ -25,8 +28,8 @@ abstract class RequestLawsContract {
 
 	@Test
 	void generatedProgramsKeepTheLaws() {
-		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(200)).containsKeys("granted", "busy", "retried",
-				"done");
+		assertThat(new ProgramSearch<>(this.programs).assertLawsHold(this.database, 200)).containsKeys("granted",
+				"busy", "retried", "done");
 	}
 
 	@ParameterizedTest
