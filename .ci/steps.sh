@@ -39,16 +39,21 @@ releases() {
 		END { print commit, excluded }' .ci/releases | if [[ ${1-} == all ]]; then cat; else sed -n '1p; $p'; fi
 }
 
-# For a step that runs alone
+# For a step that runs without the step "tests"
 compile() {
 	[[ -e $work/compiled ]] || "${MAVEN[@]}" -q test-compile
 	touch "$work/compiled"
 }
 
+# Prints the reports of this run
+reports() {
+	find . -name 'TEST-*.xml' -path '*/surefire-reports/*' -newer "$work/started"
+}
+
 # The console has only one line for each test class
 show_failed_tests() {
 	local report
-	find . -name 'TEST-*.xml' -path '*/surefire-reports/*' -newer "$work/started" -exec grep -lE '<(failure|error)\b' {} + |
+	reports | xargs -r -d '\n' grep -lE '<(failure|error)\b' |
 		sed 's/TEST-//; s/\.xml$//' | while read -r report; do
 		printf '\n==== The end of %s\n' "$report-output.txt"
 		tail -n 100 "$report-output.txt" | cut -c 1-400
@@ -65,18 +70,20 @@ run_step() {
 	echo "$? $((SECONDS - from))" >"$work/$1.result"
 }
 
-wait_for_linter() {
-	[[ -n $linter ]] || return 0
-	wait "$linter"
-	linter=""
-	cat "$work/linter.out"
+# A class has a report for each step that runs it
+show_slowest_classes() {
+	printf '\n==== The slowest classes, summed over the steps\n'
+	reports | xargs -r -d '\n' grep -Hom 1 '<testsuite .* time="[^"]*' |
+		sed -E 's,^[^:]*/TEST-([a-z0-9]+\.)*([A-Za-z0-9]+).*",\2 ,' |
+		awk '{ seconds[$1] += $2 } END { for (class in seconds) printf "%5d s  %s\n", seconds[class], class }' |
+		sort -rn | sed -n 1,20p
 }
 
-# A step with tests runs alone, since a lock's holder that gets no processor loses the lock. The linter uses only one,
-# so it runs beside the steps without tests. A failed step does not hide the later ones. The result comes last, because
-# readers may only get the end of the output.
+# Steps with tests run one at a time, since a lock's holder that gets no processor loses the lock. A failed step does
+# not hide the later ones. The result comes last, because readers may only get the end of the output.
 run_steps() {
-	local step status seconds=0 linter="" times="" failed=()
+	local step status seconds=0 times="" failed=()
+	local -A background=()
 	for step; do
 		declare -F "step_$step" >/dev/null ||
 			fail "there is no step '$step'. The steps are: ${EVERY_COMMIT[*]} ${NIGHTLY[*]}"
@@ -88,20 +95,26 @@ run_steps() {
 	touch "$work/started"
 	set +e
 	for step; do
-		[[ $step == servers || $step == api ]] || wait_for_linter
-		if [[ $step == lint ]]; then
-			run_step lint >"$work/linter.out" &
-			linter=$!
+		if [[ " ${BACKGROUND[*]} " == *" $step "* ]]; then
+			{
+				renice -n 19 -p "$BASHPID" >/dev/null
+				run_step "$step"
+			} >"$work/$step.out" &
+			background[$step]=$!
 		else
 			run_step "$step"
 		fi
 	done
-	wait_for_linter
+	for step in "${!background[@]}"; do
+		wait "${background[$step]}"
+		cat "$work/$step.out"
+	done
 	for step; do
 		read -r status seconds <"$work/$step.result" || status=1
 		((status == 0)) || failed+=("$step")
 		printf -v times '%s%-16s %5d s  %s\n' "$times" "$step" "$seconds" "$( ((status == 0)) && echo passed || echo FAILED)"
 	done
+	show_slowest_classes
 	show_failed_tests
 	for step in "${failed[@]}"; do
 		printf "\n==== From the output of '%s'\n" "$step"

@@ -138,6 +138,7 @@ public abstract class LockBackendContract extends SharedLockContract {
 
 	@Test
 	@Tag("slow")
+	@Tag("alone")
 	void busyInstancesDoNotStarveAnother() throws Exception {
 		assertThirdInstanceGetsIn(false);
 	}

@@ -136,6 +136,7 @@ abstract class SharedLockContract extends NamedLockContract {
 
 	@Test
 	@Tag("slow")
+	@Tag("alone")
 	void busyWritersDoNotStarveAReader() throws Exception {
 		assumeShared();
 		assertThirdInstanceGetsIn(true);

@@ -37,6 +37,7 @@ import static org.awaitility.Awaitility.await;
  * all stores at once. On Java 21 and later, it also occupies the carrier threads.
  */
 @Tag("slow")
+@Tag("alone")
 @UsesServer({ "redis", "postgresql", "mysql", "mariadb", "mongodb", "etcd", "zookeeper" })
 class BusyApplicationTests {
 

@@ -88,6 +88,7 @@ class ShutdownTests {
 
 	@Test
 	@Tag("slow")
+	@Tag("alone")
 	void twentyHeldLocksAreRenewedUntilTheirBodiesEndAndNothingIsLeft() {
 		try (TestJvm program = start("many", "lettuce")) {
 			program.awaitOutput("IN BODY");
@@ -119,6 +120,7 @@ class ShutdownTests {
 
 	@Test
 	@Tag("slow")
+	@Tag("alone")
 	void lockOfAKilledApplicationIsFreeAfterItsTtl() {
 		try (TestJvm program = start("many", "lettuce")) {
 			program.awaitOutput("IN BODY");

@@ -21,6 +21,7 @@ import static org.awaitility.Awaitility.await;
  * it.
  */
 @Tag("slow")
+@Tag("alone")
 @UsesServer("redis")
 class RedisFairnessTests {
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockLease;
@@ -36,6 +37,7 @@ import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -70,11 +72,13 @@ class ZooKeeperFaultTests {
 	private ZooKeeperProcess direct;
 
 	@BeforeEach
-	void start() throws Exception {
+	void start(TestInfo test) throws Exception {
+		// Beside other tests, a short session could expire by accident
+		Duration session = test.getTags().contains("alone") ? SESSION : LONG;
 		this.server = ZooKeeperProcess.server();
 		this.proxy = FaultProxy.to("127.0.0.1", this.server.getPort());
-		this.process = new ZooKeeperProcess("127.0.0.1:" + this.proxy.port(), SESSION);
-		this.direct = new ZooKeeperProcess(this.server.getConnectString(), SESSION);
+		this.process = new ZooKeeperProcess("127.0.0.1:" + this.proxy.port(), session);
+		this.direct = new ZooKeeperProcess(this.server.getConnectString(), session);
 		for (ZooKeeperProcess each : new ZooKeeperProcess[] { this.process, this.direct }) {
 			each.client.blockUntilConnected(30, TimeUnit.SECONDS);
 			each.template.execute("k", (lease) -> null);
@@ -90,6 +94,7 @@ class ZooKeeperFaultTests {
 	}
 
 	@Test
+	@Tag("alone")
 	void serverThatLostItsDataIssuesNoTokenTwice() throws Exception {
 		for (int i = 0; i < 50; i++) {
 			this.process.template.execute("k", (lease) -> null);
@@ -144,6 +149,7 @@ class ZooKeeperFaultTests {
 	}
 
 	@Test
+	@Tag("alone")
 	void requestThatArrivesLateLeavesNothingBehind() throws Exception {
 		this.proxy.onlyRequestsWith(INSTANCE).holdRequests();
 		assertThatExceptionOfType(LockUnavailableException.class)
@@ -172,6 +178,7 @@ class ZooKeeperFaultTests {
 	}
 
 	@Test
+	@Tag("alone")
 	void holderThatIsCutOffStopsBeforeItsSessionEnds() throws Exception {
 		LockLease lease = this.process.template.acquire(LockRequest.of("k").withMode(LockMode.CORRECTNESS));
 		await().during(SESSION).until(lease::isValid);
@@ -189,6 +196,7 @@ class ZooKeeperFaultTests {
 	}
 
 	@Test
+	@Tag("alone")
 	void killedSessionLosesTheLockAndNeverTouchesTheNextOne() throws Exception {
 		LockEntry first = this.process.granted(ZooKeeperProcess.attempt(LockMode.CORRECTNESS, LongTtl.VALUE));
 		kill(this.process.client.getZookeeperClient().getZooKeeper());
@@ -250,6 +258,7 @@ class ZooKeeperFaultTests {
 
 	/** The client makes a new handle then, which has no session until it is connected. */
 	@Test
+	@Tag("alone")
 	void outageLongerThanTheSessionQueuesFewRequestsAndLocksAreGrantedSoonAfterIt() throws Exception {
 		try (ZooKeeperProcess shortSession = new ZooKeeperProcess("127.0.0.1:" + this.proxy.port(),
 				Duration.ofSeconds(1))) {
@@ -351,11 +360,12 @@ class ZooKeeperFaultTests {
 
 	@Test
 	void connectionsThatBreakAllTheTimeLoseNoUpdate() throws Exception {
+		int rounds = Repetitions.count(15, 40);
 		TokenCounter counter = new TokenCounter();
 		try (AutoCloseable cutter = counter.disturb(this.proxy::cutAll, Duration.ofMillis(300))) {
-			counter.raise(List.of(this.process.template, this.direct.template), 40, Duration.ofMinutes(2));
+			counter.raise(List.of(this.process.template, this.direct.template), rounds, Duration.ofMinutes(2));
 		}
-		counter.verify(80);
+		counter.verify(2 * rounds);
 	}
 
 }
