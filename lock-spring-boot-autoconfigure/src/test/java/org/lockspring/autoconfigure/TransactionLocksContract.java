@@ -38,6 +38,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.Repetitions;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -275,7 +276,7 @@ abstract class TransactionLocksContract {
 		}
 		List<Accounts> both = this.instances.stream().map((instance) -> instance.getBean(Accounts.class)).toList();
 		List<Callable<Integer>> deposits = new ArrayList<>();
-		for (int i = 0; i < 200; i++) {
+		for (int i = 0; i < Repetitions.count(60, 200); i++) {
 			Accounts instance = both.get(i % 2);
 			deposits.add(() -> switch (isolation) {
 				case REPEATABLE_READ -> instance.depositRepeatably();
@@ -292,7 +293,7 @@ abstract class TransactionLocksContract {
 		finally {
 			callers.shutdown();
 		}
-		assertThat(balance(1)).isEqualTo(200);
+		assertThat(balance(1)).isEqualTo(deposits.size());
 	}
 
 	@Test

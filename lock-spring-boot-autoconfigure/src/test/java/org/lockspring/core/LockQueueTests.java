@@ -28,6 +28,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.Repetitions;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -361,12 +362,13 @@ class LockQueueTests {
 	@ParameterizedTest
 	@EnumSource(LockMode.class)
 	void manyThreadsNeverOverlapAndLeaveNothing(LockMode mode) throws InterruptedException {
+		int rounds = Repetitions.count(150, 500);
 		int[] counter = new int[1];
 		CountDownLatch done = new CountDownLatch(16);
 		for (int i = 0; i < 16; i++) {
 			start(() -> {
 				try {
-					for (int round = 0; round < 500; round++) {
+					for (int round = 0; round < rounds; round++) {
 						this.template.execute(LockRequest.of("k").withMode(mode), (lease) -> {
 							int read = counter[0];
 							Thread.yield();
@@ -381,7 +383,7 @@ class LockQueueTests {
 			});
 		}
 		done.await();
-		assertThat(counter[0]).isEqualTo(16 * 500);
+		assertThat(counter[0]).isEqualTo(16 * rounds);
 	}
 
 	/** Let the store forget once what it has granted without anybody's knowing. */

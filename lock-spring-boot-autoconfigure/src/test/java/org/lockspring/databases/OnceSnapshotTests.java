@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -103,9 +104,10 @@ class OnceSnapshotTests {
 			Methods methods = instance.methods();
 			List<String> keys = List.of(newKey(), newKey(), newKey(), newKey());
 			BiConsumer<String, Runnable> job = once.equals("forever") ? methods::once : methods::daily;
+			int jobs = Repetitions.count(8, 20);
 
 			IntStream.range(0, 6)
-				.mapToObj((seed) -> this.callers.start(() -> new Random(seed).ints(20, 0, 4).forEach((from) -> {
+				.mapToObj((seed) -> this.callers.start(() -> new Random(seed).ints(jobs, 0, 4).forEach((from) -> {
 					int to = (from + 1 + seed % 3) % 4;
 					job.accept(newKey(), () -> methods.waitingForBoth(keys.get(from), keys.get(to), () -> {
 						instance.increment(from + 1);
@@ -115,7 +117,7 @@ class OnceSnapshotTests {
 				.toList()
 				.forEach(Caller::assertSucceeds);
 
-			assertThat(IntStream.rangeClosed(1, 4).map(instance::balance).sum()).isEqualTo(240);
+			assertThat(IntStream.rangeClosed(1, 4).map(instance::balance).sum()).isEqualTo(2 * 6 * jobs);
 		}
 
 		@ParameterizedTest

@@ -48,6 +48,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
 import org.lockspring.testing.Entries;
+import org.lockspring.testing.Repetitions;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -371,10 +372,9 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		this.opened.add(strict);
 		JdbcLockBackend one = backend(strict);
 		JdbcLockBackend two = backend(strict);
-		long end = System.nanoTime() + Duration.ofSeconds(3).toNanos();
 		List<Integer> granted = together(20, () -> {
 			int count = 0;
-			while (System.nanoTime() - end < 0) {
+			for (int i = 0; i < Repetitions.count(20, 400); i++) {
 				int key = ThreadLocalRandom.current().nextInt(5);
 				Optional<LockEntry> entry = Entries.ifFree(ThreadLocalRandom.current().nextBoolean() ? one : two,
 						attempt("key-" + key, TTL));

@@ -19,6 +19,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MongoServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
@@ -58,6 +59,11 @@ class MongoFailoverContractTests extends LockBackendContract {
 	static void stop() throws Exception {
 		database.destroy();
 		members.forEach(MongoServer::close);
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(8, super.rounds());
 	}
 
 	@Override

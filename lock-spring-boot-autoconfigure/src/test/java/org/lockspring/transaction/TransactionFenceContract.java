@@ -39,6 +39,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.transaction.Client.Manager;
 import org.lockspring.transaction.Client.Options;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -951,7 +952,7 @@ abstract class TransactionFenceContract {
 		Client client = client();
 		client.pool.setMaximumPoolSize(8);
 		Runnable transactions = () -> {
-			for (int i = 0; i < 200; i++) {
+			for (int i = 0; i < Repetitions.count(50, 200); i++) {
 				client.transaction.executeWithoutResult(
 						(outer) -> client.requiresNew().executeWithoutResult((inner) -> client.balance()));
 			}

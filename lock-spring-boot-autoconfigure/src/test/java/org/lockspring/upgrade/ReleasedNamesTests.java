@@ -1,6 +1,7 @@
 package org.lockspring.upgrade;
 
 import java.io.IOException;
+import java.net.URL;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -11,10 +12,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import com.tngtech.archunit.ArchConfiguration;
+import com.tngtech.archunit.core.domain.JavaAnnotation;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -91,16 +96,16 @@ class ReleasedNamesTests {
 	}
 
 	private static Set<String> beanNames(Path library) throws IOException {
-		return new ClassFileImporter()
-			.withImportOption((location) -> location.contains("/lockspring/autoconfigure/")
-					|| location.contains("/internal/boot4/"))
-			.importUrl(library.toUri().toURL())
+		return classes(library,
+				(location) -> location.contains("/lockspring/autoconfigure/") || location.contains("/internal/boot4/"))
 			.stream()
 			.flatMap((type) -> type.getMethods().stream())
 			.filter((method) -> method.isAnnotatedWith(Bean.class))
 			.flatMap((method) -> {
-				Bean bean = method.getAnnotationOfType(Bean.class);
-				String[] names = (bean.name().length > 0) ? bean.name() : bean.value();
+				JavaAnnotation<?> bean = method.getAnnotationOfType(Bean.class.getName());
+				String[] names = (String[]) bean.tryGetExplicitlyDeclaredProperty("name")
+					.or(() -> bean.tryGetExplicitlyDeclaredProperty("value"))
+					.orElse(new String[0]);
 				return (names.length > 0) ? Stream.of(names) : Stream.of(method.getName());
 			})
 			.collect(Collectors.toSet());
@@ -116,13 +121,21 @@ class ReleasedNamesTests {
 	}
 
 	private static List<String> publicFields(Path library) throws IOException {
-		return new ClassFileImporter().importUrl(library.toUri().toURL())
-			.stream()
+		return classes(library, (location) -> true).stream()
 			.filter((type) -> isPublic(type) && !type.getName().startsWith("org.lockspring.internal."))
 			.flatMap((type) -> type.getFields().stream())
 			.filter((field) -> field.getModifiers().contains(JavaModifier.PUBLIC))
 			.map(JavaField::getFullName)
 			.toList();
+	}
+
+	/** Leave out the dependencies, whose import would take most of the time. */
+	private static JavaClasses classes(Path library, ImportOption selection) throws IOException {
+		URL url = library.toUri().toURL();
+		return ArchConfiguration.withThreadLocalScope((configuration) -> {
+			configuration.setResolveMissingDependenciesFromClassPath(false);
+			return new ClassFileImporter().withImportOption(selection).importUrl(url);
+		});
 	}
 
 	private static boolean isPublic(JavaClass type) {

@@ -30,8 +30,8 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * One application in two JVMs, with a released jar and with the current library, on the
- * tables and rows of the release. Except in a full run, the first release uses only Redis and
- * PostgreSQL.
+ * tables and rows of the release. Except in a full run, the first release uses only Redis
+ * and PostgreSQL.
  */
 @Tag("slow")
 @Tag("releases")

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 /** An ensemble of three, of which two follow. Each test asks the next one. */
@@ -44,6 +45,11 @@ class ZooKeeperClusterContractTests extends LockBackendContract {
 	static void close() throws Exception {
 		clients.forEach(CuratorFramework::close);
 		cluster.close();
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(8, super.rounds());
 	}
 
 	@Override
