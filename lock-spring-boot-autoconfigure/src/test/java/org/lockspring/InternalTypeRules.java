@@ -30,12 +30,24 @@ final class InternalTypeRules {
 
 	@ArchTest
 	static void noFurtherPublicMemberNamesAnInternalType(JavaClasses mainCode) {
-		assertThat(mainCode.stream()
-			.filter((type) -> ArchitectureTests.isReachable(type) && !isInternal(type))
+		assertThat(api(mainCode)
 			.flatMap((type) -> type.getAllMembers().stream().filter((member) -> isExposedBy(type, member)))
 			.filter((member) -> signature(member).anyMatch(InternalTypeRules::isInternal))
 			.map((member) -> member.getFullName().replaceAll("\\b[a-z]\\w*\\.", ""))
 			.distinct()).as("public members that name an internal type").containsExactlyInAnyOrderElementsOf(RELEASED);
+	}
+
+	@ArchTest
+	static void noFurtherPublicTypeExtendsAnInternalOne(JavaClasses mainCode) {
+		assertThat(api(mainCode)
+			.filter((type) -> type.getAllClassesSelfIsAssignableTo().stream().anyMatch(InternalTypeRules::isInternal))
+			.map(JavaClass::getSimpleName)).as("public types with an internal supertype")
+			.containsExactlyInAnyOrder("IntegrationLockRegistry", "JdbcFencingGuard", "JdbcRunStore", "LockMistakes",
+					"LockRuns", "PersistenceContextRefresh", "ShedLockProvider");
+	}
+
+	private static Stream<JavaClass> api(JavaClasses mainCode) {
+		return mainCode.stream().filter((type) -> ArchitectureTests.isReachable(type) && !isInternal(type));
 	}
 
 	/** An inherited member counts too. */
