@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Timeout;
 import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.engine.reporting.ReportEntry;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
@@ -42,6 +43,12 @@ public final class HangListener implements TestExecutionListener {
 
 	@Override
 	public void executionStarted(TestIdentifier test) {
+		this.progress.add(test.getUniqueId());
+	}
+
+	/** A test with a longer timeout of its own publishes entries to show its progress. */
+	@Override
+	public void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
 		this.progress.add(test.getUniqueId());
 	}
 

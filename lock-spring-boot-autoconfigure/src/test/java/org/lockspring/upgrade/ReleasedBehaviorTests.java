@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -15,6 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
@@ -62,7 +65,8 @@ class ReleasedBehaviorTests {
 	private static final Map<Path, List<List<Map<String, String>>>> seen = new HashMap<>();
 
 	@BeforeAll
-	static void runPrograms(@TempDir Path folder) throws IOException {
+	@Timeout(value = 1, unit = TimeUnit.DAYS) // each program has its own limit
+	static void runPrograms(@TempDir Path folder, TestReporter progress) throws IOException {
 		BROKEN_BY_FOURTH.stream().map(SmallProgram::parse).forEach(programs::add);
 		BROKEN_BY_FIFTH.stream().map(SmallProgram::parse).forEach(programs::add);
 		programs.addAll(SmallPrograms.generate(SEED, Repetitions.count("upgrade.programs", 40, 100)));
@@ -77,7 +81,10 @@ class ReleasedBehaviorTests {
 						List.of(list.toString(), results(folder, library).toString(), String.valueOf(redis.port()))));
 			}
 			jvms.forEach((library, jvm) -> {
-				IntStream.rangeClosed(1, programs.size()).forEach((i) -> jvm.awaitOutput("PROGRAM " + i + " RAN"));
+				for (int i = 1; i <= programs.size(); i++) {
+					jvm.awaitOutput("PROGRAM " + i + " RAN");
+					progress.publishEntry("program " + i);
+				}
 				jvm.awaitOutput("ALL RAN");
 				seen.put(library, JsonMapper.shared().readValue(results(folder, library), new TypeReference<>() {
 				}));
