@@ -55,9 +55,10 @@ class ManyKeysTests {
 
 	private static void run(String backend, int keys, int port, boolean together) {
 		try (TestJvm program = TestJvm.start(null,
-				List.of(together ? "-Xmx256m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError"), ManyKeysTests.class,
+				List.of(together ? "-Xmx256m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=4"),
+				ManyKeysTests.class,
 				List.of(backend, String.valueOf(keys), String.valueOf(port), String.valueOf(together)))) {
-			program.awaitOutput("NOTHING IS LEFT");
+			program.await(Duration.ofSeconds(220), () -> program.output().contains("NOTHING IS LEFT"));
 			program.awaitEnd();
 		}
 	}
