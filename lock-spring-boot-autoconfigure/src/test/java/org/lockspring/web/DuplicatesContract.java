@@ -33,6 +33,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -84,6 +85,12 @@ abstract class DuplicatesContract {
 			})
 			.properties("spring.main.banner-mode=off", "server.address=127.0.0.1", "server.port=0",
 					"server.shutdown=immediate", "lock.on-mistake=fail", "logging.level.org.lockspring=DEBUG");
+	}
+
+	/** The level outlives the application, and would reach the next class of this JVM. */
+	@AfterAll
+	static void restoreTheLogLevel() {
+		LoggingSystem.get(DuplicatesContract.class.getClassLoader()).setLogLevel("org.lockspring", null);
 	}
 
 	@AfterAll
