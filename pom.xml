@@ -354,6 +354,7 @@
 									<arg>-XDcompilePolicy=simple</arg>
 									<arg>--should-stop=ifError=FLOW</arg>
 									<arg>-J-XX:TieredStopAtLevel=1</arg>
+									<arg>-J-XX:ReservedCodeCacheSize=240m</arg>
 									<arg>-J-XX:+UseSerialGC</arg>
 									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
 									<arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>

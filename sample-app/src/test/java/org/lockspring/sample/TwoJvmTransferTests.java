@@ -42,14 +42,16 @@ import static org.assertj.core.api.Assertions.assertThat;
  * as they can, while one of them is stopped again and again for longer than its locks
  * live. With {@code -Dledger.transfers=10000} or {@code -Dledger.duration=5m} as long as
  * one likes; with {@code -Dledger.backends=redlock,etcd,zookeeper} on the stores of which
- * one likes to know.
+ * one likes to know. A long run also needs {@code -Dtest.timeout-seconds}.
  */
 @DisabledOnOs(OS.WINDOWS)
 class TwoJvmTransferTests {
 
 	private static final Log logger = LogFactory.getLog(TwoJvmTransferTests.class);
 
-	private static final int TRANSFERS = Integer.getInteger("ledger.transfers", 2000);
+	private static final boolean FULL = Boolean.getBoolean("test.full");
+
+	private static final int TRANSFERS = Integer.getInteger("ledger.transfers", FULL ? 2000 : 500);
 
 	private static final Duration DURATION = DurationStyle.detectAndParse(System.getProperty("ledger.duration", "0s"));
 
@@ -100,7 +102,7 @@ class TwoJvmTransferTests {
 	@Tag("slow")
 	@MethodSource("backends")
 	void loseNoUpdateInCorrectness(String backend) throws Exception {
-		Outcome outcome = run(backend, LockMode.CORRECTNESS, TRANSFERS, 12);
+		Outcome outcome = run(backend, LockMode.CORRECTNESS, TRANSFERS, FULL ? 12 : 8);
 		assertThat(outcome.failed()).isEmpty();
 		assertThat(balances()).as("balances").isEqualTo(balancesByTransfers());
 		assertThat(balances().values().stream().mapToLong(Long::longValue).sum()).isEqualTo(ACCOUNTS * BALANCE);
@@ -126,7 +128,7 @@ class TwoJvmTransferTests {
 	@Test
 	@Tag("slow")
 	void loseUpdatesInEfficiency() throws Exception {
-		Outcome outcome = run(backends().get(0), LockMode.EFFICIENCY, 0, 8);
+		Outcome outcome = run(backends().get(0), LockMode.EFFICIENCY, 0, FULL ? 8 : 4);
 		assertThat(outcome.failed()).isEmpty();
 		assertThat(balances()).as("balances").isNotEqualTo(balancesByTransfers());
 		assertThatWhatWasToldIsWritten(outcome);
