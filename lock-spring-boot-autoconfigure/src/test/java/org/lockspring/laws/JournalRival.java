@@ -14,6 +14,7 @@ import org.lockspring.backend.StoredNames;
 import org.lockspring.core.LockSettings;
 import org.lockspring.laws.Journal.Access;
 import org.lockspring.laws.Journal.Backend;
+import org.lockspring.testing.H2Sessions;
 import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -67,11 +68,14 @@ record JournalRival(Database database, JournalInstance instance, boolean allGuar
 	}
 
 	boolean seesWaitingUpdate() {
-		return !databases().get(0).queryForList(switch (this.database) {
-			case H2 -> "SELECT 1 FROM INFORMATION_SCHEMA.SESSIONS WHERE BLOCKER_ID IS NOT NULL";
-			case POSTGRESQL -> "SELECT 1 FROM pg_locks WHERE NOT granted";
-			case MARIADB, MYSQL -> "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'update journal%'";
-		}).isEmpty();
+		JdbcTemplate jdbc = databases().get(0);
+		return switch (this.database) {
+			case H2 -> H2Sessions.anyWaits(jdbc);
+			case POSTGRESQL -> !jdbc.queryForList("SELECT 1 FROM pg_locks WHERE NOT granted").isEmpty();
+			case MARIADB, MYSQL ->
+				!jdbc.queryForList("SELECT 1 FROM information_schema.processlist WHERE info LIKE 'update journal%'")
+					.isEmpty();
+		};
 	}
 
 	/** Remove the lock from its store. */
@@ -122,9 +126,7 @@ record JournalRival(Database database, JournalInstance instance, boolean allGuar
 
 	/** H2 ignores the lock timeout if the other transaction has undone a statement. */
 	private boolean wouldSpin() {
-		return this.database == Database.H2 && !databases().get(0)
-			.queryForList("SELECT 1 FROM INFORMATION_SCHEMA.SESSIONS WHERE CONTAINS_UNCOMMITTED")
-			.isEmpty();
+		return this.database == Database.H2 && H2Sessions.anyHasWritten(databases().get(0));
 	}
 
 	private void write(String digit, boolean inner) {

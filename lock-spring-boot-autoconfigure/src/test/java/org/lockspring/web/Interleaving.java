@@ -7,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
+import org.lockspring.testing.H2Sessions;
+
 import org.springframework.jdbc.core.JdbcTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -92,9 +94,7 @@ enum Interleaving {
 
 		/** Wait until a request has to wait for another one, or has ended. */
 		void awaitWaiting(CompletableFuture<?> request) {
-			until(() -> request.isDone() || this.jdbc.queryForObject(
-					"SELECT COUNT(*) FROM INFORMATION_SCHEMA.SESSIONS WHERE BLOCKER_ID IS NOT NULL",
-					Integer.class) > 0);
+			until(() -> request.isDone() || H2Sessions.anyWaits(this.jdbc));
 		}
 
 		int amount() {
