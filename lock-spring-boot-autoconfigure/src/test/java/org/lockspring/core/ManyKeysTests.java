@@ -16,6 +16,7 @@ import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -37,9 +38,9 @@ class ManyKeysTests {
 
 	@Test
 	@Tag("slow")
-	void fiftyThousandKeysOnRedisLeaveNothing() throws Exception {
+	void manyKeysOnRedisLeaveNothing() throws Exception {
 		try (RedisServer server = RedisServer.start()) {
-			run("redis", 50_000, server.port(), false);
+			run("redis", Repetitions.count(5_000, 50_000), server.port(), false);
 			await().until(() -> server.info("db0").isEmpty());
 		}
 	}

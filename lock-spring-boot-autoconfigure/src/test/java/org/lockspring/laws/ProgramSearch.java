@@ -36,13 +36,29 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 				"Only with -Dtest.full=true or -Dlaws.programs");
 		long seed = Repetitions.seed("laws.seed", 1);
 		Random random = new Random(seed);
-		Set<List<Enum<?>>> pairs = new HashSet<>();
-		List<Program<S>> selected = new ArrayList<>(
-				generate(random).limit(CANDIDATES).filter((program) -> pairs.addAll(program.pairs())).toList());
+		List<Program<S>> selected = coverPairs(generate(random).limit(CANDIDATES).toList());
 		generate(random)
-			.limit(Math.max(0, Repetitions.count("laws.programs", programs / 4, programs) - selected.size()))
+			.limit(Math.max(0, Repetitions.count("laws.programs", programs / 8, programs) - selected.size()))
 			.forEach(selected::add);
 		return assertAllHold(seed, selected);
+	}
+
+	/**
+	 * Select programs that together have every pair. Preferring those with many new pairs
+	 * needs fewer of them, so a full run does without.
+	 */
+	private List<Program<S>> coverPairs(List<Program<S>> candidates) {
+		Set<List<Enum<?>>> covered = new HashSet<>();
+		List<Program<S>> selected = new ArrayList<>();
+		for (int wanted = Repetitions.count(32, 1); wanted > 0; wanted /= 2) {
+			for (Program<S> program : (wanted > 1) ? candidates.subList(0, CANDIDATES / 10) : candidates) {
+				if (program.pairs().stream().filter((pair) -> !covered.contains(pair)).count() >= wanted) {
+					covered.addAll(program.pairs());
+					selected.add(program);
+				}
+			}
+		}
+		return selected;
 	}
 
 	/**
