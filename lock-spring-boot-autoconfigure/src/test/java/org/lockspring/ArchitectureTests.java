@@ -173,7 +173,8 @@ class ArchitectureTests {
 					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", KAFKA, JMS,
 							DELIVERY)),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
-			Map.entry(List.of("org.springframework.dao.."), Set.of(STATE, "redis", "jdbc", "jpa", "mongodb")),
+			Map.entry(List.of("org.springframework.dao.."),
+					Set.of(STATE, DATA_SOURCES, "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
 			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation", AOP)),
 			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of(AOP, "kotlin")),
@@ -212,10 +213,11 @@ class ArchitectureTests {
 			"ListenerGuard#committed", "ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
-			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "MissedPeriods#log",
-			"NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn", "ReactiveKeptLeases#release",
-			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "Succession#terminate",
-			"TransactionClaims#notRestored", "TransactionFence#acquired", "TransactionFence#fence");
+			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "LostTransactions#close",
+			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
+			"ReactiveKeptLeases#release", "RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow",
+			"Succession#terminate", "TransactionClaims#notRestored", "TransactionFence#acquired",
+			"TransactionFence#fence");
 
 	@ArchTest
 	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();

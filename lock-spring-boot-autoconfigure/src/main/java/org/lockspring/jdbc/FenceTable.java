@@ -17,6 +17,7 @@ import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DataIntegrityViolationException;
 
 /**
  * Makes {@linkplain FenceClaim claims} on the connections of one session.
@@ -25,6 +26,12 @@ import org.springframework.dao.CannotAcquireLockException;
  * @param added further parameters of the statements
  */
 record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<String, ?> added) {
+
+	/** Only an error stops a replay, so this statement overflows for a stale token. */
+	private static final String INSERT_OR_FAIL = """
+			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
+			VALUES (:resource, :token, :owner, :namespace, {time})
+			ON DUPLICATE KEY UPDATE token = token + IF(token > :token, 9223372036854775807, 0)""";
 
 	FenceTable(JdbcSession session, OwnerColumn owners) {
 		this(session, owners, "{fence_insert}", Map.of());
@@ -147,21 +154,36 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 	void claim(FenceClaim claim, boolean autoCommit) {
 		this.session.verifyServer();
 		Map<String, ?> row = row(claim);
-		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty() ? insertAndUpdate(row, autoCommit)
-				: this.session.update("{fence_upsert}", row) > 0;
+		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty()
+				? insertAndUpdate(claim, row, autoCommit) : this.session.update("{fence_upsert}", row) > 0;
 		if (!claimed) {
 			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
 		}
 	}
 
-	private boolean insertAndUpdate(Map<String, ?> row, boolean autoCommit) {
+	private boolean insertAndUpdate(FenceClaim claim, Map<String, ?> row, boolean autoCommit) {
 		// An UPDATE without a row could lock a gap, and block the INSERT of others
 		if ((autoCommit || !this.session.dialect().has(SqlTrait.LOCKS_GAPS))
 				&& this.session.update("{fence_update}", row) > 0) {
 			return true;
 		}
-		this.session.insertUnlessPresent(this.insert, row);
+		if (this.session.dialect().has(SqlTrait.LOCKS_GAPS) && DriverSetting.REPLAY.isIn(this.session.url())) {
+			insertOrFail(claim, row);
+		}
+		else {
+			this.session.insertUnlessPresent(this.insert, row);
+		}
 		return this.session.update("{fence_update}", row) > 0;
+	}
+
+	private void insertOrFail(FenceClaim claim, Map<String, ?> row) {
+		try {
+			this.session.update(INSERT_OR_FAIL, row);
+		}
+		catch (DataIntegrityViolationException ex) {
+			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
+			throw ex;
+		}
 	}
 
 	private Map<String, ?> row(FenceClaim claim) {

@@ -290,8 +290,7 @@ public final class JdbcFencingGuard
 
 			@Override
 			public void run() {
-				JdbcFencingGuard.this.claims.claimOn(
-						new SingleConnectionDataSource(OpenTransaction.unwrap(connection), true),
+				JdbcFencingGuard.this.claims.claimOn(new BorrowedConnection(OpenTransaction.unwrap(connection)),
 						begin(resource, token));
 			}
 

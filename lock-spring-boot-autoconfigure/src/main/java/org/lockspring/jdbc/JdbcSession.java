@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -20,6 +21,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.jdbc.LostTransactions;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
@@ -53,7 +55,8 @@ final class JdbcSession implements TransactionSession {
 
 	private static final SQLExceptionTranslator SPRING = new SQLExceptionSubclassTranslator();
 
-	private static final String CANCELLED = "57014";
+	/** The SQL states of PostgreSQL, and of MySQL's server-side statements. */
+	private static final Set<String> CANCELLED = Set.of("57014", "70100");
 
 	private final DataSource dataSource;
 
@@ -309,17 +312,33 @@ final class JdbcSession implements TransactionSession {
 		return dialect().classify(Objects.requireNonNullElse(ex.getSQLState(), ""), ex.getErrorCode());
 	}
 
+	/** Runs before the exception is thrown, because any caller may catch that. */
+	private void preventPartialCommit(SQLException ex, SqlError error, boolean inTransaction) {
+		boolean borrowed = this.dataSource instanceof BorrowedConnection;
+		boolean aborted = dialect().has(SqlTrait.ABORTS_ON_ERROR) && error != SqlError.ABORTED;
+		boolean rolledBack = (error == SqlError.BLOCKED || error == SqlError.CONFLICT) && (inTransaction || borrowed)
+				&& dialect().hasRolledBack(this, error, ex.getErrorCode());
+		if (LostTransactions.isDisconnection(ex) || (borrowed && (aborted || rolledBack))) {
+			OpenTransaction.findConnection(this.dataSource).ifPresent((lost) -> LostTransactions.close(lost, ex));
+		}
+		else if (rolledBack) {
+			OpenTransaction.preventCommit(this.dataSource, ex);
+		}
+		else if (aborted && OpenTransaction.isCurrent(this.dataSource)) {
+			// A rollback to a savepoint may still repair it
+			LostTransactions.checkBeforeCommit("SELECT 1");
+		}
+	}
+
 	private @Nullable DataAccessException translate(String task, @Nullable String sql, SQLException ex) {
 		SqlError error = classify(ex);
 		boolean inTransaction = (error == SqlError.BLOCKED || error == SqlError.CONFLICT)
 				&& OpenTransaction.canWrite(this.dataSource);
-		if (inTransaction && dialect().hasRolledBack(this, error, ex.getErrorCode())) {
-			OpenTransaction.preventCommit(this.dataSource, ex);
-		}
+		preventPartialCommit(ex, error, inTransaction);
 		DataAccessException usual = SPRING.translate(task, sql, ex);
 		String message = task + "; SQL [" + sql + "]; " + ex.getMessage();
-		if (error == SqlError.OTHER && CANCELLED.equals(ex.getSQLState())) {
-			// The Spring of Spring Boot 3.4 takes it for a broken connection
+		if (error == SqlError.OTHER && CANCELLED.contains(String.valueOf(ex.getSQLState()))) {
+			// Depending on its version, Spring takes it for another kind of error
 			return new QueryTimeoutException(message, ex);
 		}
 		if (inTransaction && error == SqlError.CONFLICT) {

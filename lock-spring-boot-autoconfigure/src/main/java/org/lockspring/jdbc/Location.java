@@ -8,6 +8,7 @@ import java.sql.Statement;
 import java.util.Objects;
 
 import org.lockspring.LockRequest;
+import org.lockspring.internal.base.jdbc.LostTransactions;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlText;
 
@@ -36,6 +37,7 @@ record Location(String url, String quote, String catalog, String schema) {
 			}
 		}
 		catch (SQLException ex) {
+			LostTransactions.failed(connection, ex);
 			// PostgreSQL answers no query after an error in the transaction
 			return new Location(url, quote, "", "");
 		}

@@ -23,7 +23,6 @@ import org.lockspring.sql.SqlDatabase;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -205,7 +204,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	private boolean call(Connection connection, Predicate<JdbcSession> work) {
-		DataSource single = new SingleConnectionDataSource(connection, true);
+		DataSource single = new BorrowedConnection(connection);
 		// Unbound, it would add a callback to the thread's transaction each time
 		TransactionSynchronizationManager.bindResource(single, new ConnectionHolder(connection));
 		try {

@@ -9,13 +9,16 @@ import java.util.Optional;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.base.jdbc.LostTransactions;
 import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.base.transaction.TransactionState;
 
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.DefaultTransactionStatus;
@@ -47,6 +50,7 @@ final class OpenTransaction {
 			return !connection.getAutoCommit() && !connection.isReadOnly();
 		}
 		catch (SQLException ex) {
+			LostTransactions.failed(connection, ex);
 			throw new UncategorizedSQLException("Inspect the open transaction", null, ex);
 		}
 	}
@@ -80,6 +84,11 @@ final class OpenTransaction {
 		return among(List.of(transaction), dataSource).isPresent();
 	}
 
+	/** Return whether the thread's innermost transaction uses a data source. */
+	static boolean isCurrent(DataSource dataSource) {
+		return TransactionState.status().filter((status) -> owns(status, dataSource)).isPresent();
+	}
+
 	/** Find the transaction that owns the data source's bound connection. */
 	private static Optional<JdbcTransactionObjectSupport> among(List<TransactionStatus> transactions,
 			DataSource dataSource) {
@@ -102,6 +111,7 @@ final class OpenTransaction {
 					: connection.getTransactionIsolation()) >= Connection.TRANSACTION_REPEATABLE_READ;
 		}
 		catch (SQLException ex) {
+			LostTransactions.failed(connection, ex);
 			return false; // PostgreSQL answers nothing after an error
 		}
 	}
@@ -144,6 +154,18 @@ final class OpenTransaction {
 	static Connection unwrap(Connection connection) {
 		return ThrowingSupplier.of(() -> DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class))
 			.get();
+	}
+
+	/** As {@link #connection}, but never takes one from a pool. */
+	static Optional<Connection> findConnection(DataSource dataSource) {
+		try {
+			return (dataSource instanceof SingleConnectionDataSource
+					|| TransactionSynchronizationManager.hasResource(dataSource)) ? Optional.of(connection(dataSource))
+							: Optional.empty();
+		}
+		catch (CannotGetJdbcConnectionException ex) {
+			return Optional.empty(); // it is closed
+		}
 	}
 
 	/** Return the connection of the open transaction, which must not be closed. */

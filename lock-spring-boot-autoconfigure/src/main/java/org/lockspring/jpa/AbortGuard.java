@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
+import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientException;
 import java.sql.Statement;
 import java.util.Objects;
@@ -58,11 +59,19 @@ final class AbortGuard implements AutoCloseable {
 	 * transaction, and a retry can succeed.
 	 */
 	void recover(Throwable failure) {
-		if (failure instanceof RuntimeException thrown
-				&& Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(AbortGuard::isOutage)) {
+		if (failure instanceof RuntimeException thrown && causes(failure).anyMatch(AbortGuard::isOutage)) {
+			// The caller may catch it, and try to commit
+			if (this.session.isTransactionInProgress()
+					&& (this.active || causes(failure).noneMatch(SQLTimeoutException.class::isInstance))) {
+				this.session.markForRollbackOnly();
+			}
 			throw thrown;
 		}
 		run(this.ownTransaction ? this.connection::rollback : () -> execute("ROLLBACK TO " + SAVEPOINT));
+	}
+
+	private static Stream<Throwable> causes(Throwable failure) {
+		return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
 	}
 
 	/** Hibernate knows the vendors' codes for lock conflicts without a standard state. */

@@ -19,6 +19,7 @@ import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
 import io.r2dbc.spi.Statement;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.base.failure.ConnectionErrors;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlRow;
@@ -119,8 +120,9 @@ record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFact
 	boolean mayHaveRolledBack(R2dbcException failure) {
 		SqlError error = classify(failure);
 		try {
-			return (error == SqlError.BLOCKED || error == SqlError.CONFLICT)
-					&& this.database.dialect().hasRolledBack(new Unasked(), error, failure.getErrorCode());
+			return ConnectionErrors.includes(failure.getSqlState())
+					|| ((error == SqlError.BLOCKED || error == SqlError.CONFLICT)
+							&& this.database.dialect().hasRolledBack(new Unasked(), error, failure.getErrorCode()));
 		}
 		catch (UnsupportedOperationException ex) {
 			return true;

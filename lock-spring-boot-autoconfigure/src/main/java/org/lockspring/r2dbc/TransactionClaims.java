@@ -158,7 +158,7 @@ final class TransactionClaims {
 						.doOnSuccess((done) -> this.beside.add(lease)) : withoutSnapshot);
 			}
 			// The critical section may still begin a transaction of its own
-			return (this.readOnly ? claim : this.connection.stayInTransaction(session()).then(claim))
+			return (this.readOnly ? claim : watched(this.connection.stayInTransaction(session())).then(claim))
 				.onErrorResume(this::isAborted, (ex) -> ahead)
 				.onErrorMap((ex) -> ex instanceof R2dbcException && session().classify(ex) == SqlError.CONFLICT,
 						(ex) -> new ReactiveConflictException(lease.name(), ex))
@@ -171,7 +171,7 @@ final class TransactionClaims {
 	 */
 	private Mono<Boolean> needsSecondConnection() {
 		return (this.readOnly && session().has(SqlTrait.SNAPSHOT_AT_FIRST_READ)) ? Mono.just(true)
-				: session().hasRow(SqlText.HAS_SNAPSHOT);
+				: watched(session().hasRow(SqlText.HAS_SNAPSHOT));
 	}
 
 	/**
@@ -181,7 +181,7 @@ final class TransactionClaims {
 	 */
 	private Mono<Void> unlessCommitted(LockLease lease, Mono<Void> claim) {
 		return ((lease instanceof ManagedLease managed && managed.isSent()) || session().isChangedByQuery()) ? claim
-				: row(lease).isClaimed().flatMap((claimed) -> claimed ? Mono.empty() : claim);
+				: watched(row(lease).isClaimed()).flatMap((claimed) -> claimed ? Mono.empty() : claim);
 	}
 
 	private void add(LockLease lease) {
@@ -215,14 +215,19 @@ final class TransactionClaims {
 	}
 
 	private Mono<Void> claimHere(LockLease lease, Occasion occasion) {
-		return Mono.defer(() -> row(lease).claim(occasion)).doOnError(R2dbcException.class, (ex) -> {
-			if (session().mayHaveRolledBack(ex)) {
-				this.rolledBackBy = ex;
-			}
-		})
+		return watched(Mono.defer(() -> row(lease).claim(occasion)))
 			.doOnSuccess((done) -> this.rows.put(lease.name(), lease))
 			// An error releases only the rows that were locked after the last savepoint
 			.onErrorComplete((ex) -> isAborted(ex) && precedesSavepoint(lease) && holds(lease));
+	}
+
+	/** The chain may ignore the error of these statements, and go on to its commit. */
+	private <T> Mono<T> watched(Mono<T> statements) {
+		return statements.doOnError(R2dbcException.class, (ex) -> {
+			if (session().mayHaveRolledBack(ex)) {
+				this.rolledBackBy = ex;
+			}
+		});
 	}
 
 	private boolean precedesSavepoint(LockLease lease) {

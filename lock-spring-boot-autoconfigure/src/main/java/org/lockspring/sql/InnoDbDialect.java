@@ -32,6 +32,9 @@ abstract class InnoDbDialect extends SqlDialect {
 			case LIMIT -> "LIMIT {rows}";
 			// A duplicate key would take a shared lock, and two callers would deadlock
 			case ROW_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE name = name";
+			// Overflows if a driver replays it after another holder's commit
+			case ROW_UPDATE ->
+				"UPDATE lock_entry SET token = :token + IF(token < :token, 0, 9223372036854775807) WHERE name = :name";
 			case FENCE_INSERT -> super.text(text) + " ON DUPLICATE KEY UPDATE resource = resource";
 			// MariaDB's driver would log a WARN for each call that finds the work done
 			case RUN_INSERT -> super.text(text).replaceFirst("INSERT", "INSERT IGNORE");

@@ -107,8 +107,7 @@ final class MySqlDialect extends InnoDbDialect {
 				return used;
 			}
 			catch (RuntimeException ex) {
-				// A filter or a proxy refuses it. A broken connection fails the next
-				// statement too
+				// A filter or a proxy refuses it. A lost connection stays closed
 			}
 		}
 		return true;

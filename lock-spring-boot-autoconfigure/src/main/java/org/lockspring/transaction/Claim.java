@@ -217,6 +217,8 @@ final class Claim {
 	void repeat() {
 		Claim other = this.made ? null : findOther(this::commitsUnder);
 		if (this.made) {
+			// The check of another thread may still find the connection lost
+			complete();
 			if (!this.first || !this.key.guard().keepsFirstClaim()) {
 				this.guard.claim(this.key.resource(), this.key.token());
 			}

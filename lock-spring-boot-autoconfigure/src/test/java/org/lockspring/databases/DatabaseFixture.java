@@ -1,11 +1,15 @@
 package org.lockspring.databases;
 
+import java.net.URI;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -87,6 +91,47 @@ abstract class DatabaseFixture {
 		HikariDataSource pool = Instance.pool(this.database, 8);
 		pool.setConnectionInitSql(initSql);
 		return closeAtTheEnd(new Instance(pool, backend));
+	}
+
+	int port() {
+		return address().getPort();
+	}
+
+	private URI address() {
+		return URI.create(this.database.getUrl().substring("jdbc:".length()));
+	}
+
+	/** Return the database by a URL with the hosts a and b, and the name bank. */
+	DriverManagerDataSource withUrl(String url) {
+		return withUrl(url, port(), port());
+	}
+
+	DriverManagerDataSource withUrl(String url, int a, int b) {
+		return new DriverManagerDataSource(url.replaceAll("\\ba\\b", "127.0.0.1:" + a)
+			.replaceAll("\\bb\\b", "127.0.0.1:" + b)
+			.replace("/bank", address().getPath()), this.database.getUsername(), this.database.getPassword());
+	}
+
+	/** Return the id of a connection to MySQL or MariaDB. */
+	long session(Connection connection) {
+		// A template would add a callback to the thread's transaction
+		try (Statement statement = connection.createStatement();
+				ResultSet id = statement.executeQuery("SELECT CONNECTION_ID()")) {
+			id.next();
+			return id.getLong(1);
+		}
+		catch (SQLException ex) {
+			throw new IllegalStateException(ex);
+		}
+	}
+
+	/** End such a connection, and wait for its rollback. */
+	void disconnect(long session) {
+		CompletableFuture.runAsync(() -> this.observer.execute("KILL " + session)).join();
+		Callers.soon()
+			.until(() -> this.observer
+				.queryForList("SELECT 1 FROM information_schema.processlist WHERE id = ?", session)
+				.isEmpty());
 	}
 
 	/** Return a key that has no row yet, and sorts after all earlier ones. */

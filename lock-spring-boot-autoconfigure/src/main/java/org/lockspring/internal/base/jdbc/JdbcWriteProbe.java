@@ -87,6 +87,7 @@ public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe 
 			return values;
 		}
 		catch (SQLException ex) {
+			LostTransactions.failed(connection, ex);
 			if (before != null) {
 				connection.rollback(before);
 			}

@@ -47,6 +47,10 @@ final class ReplicaServers {
 					return true;
 				}
 			}
+			catch (SQLException ex) {
+				LostTransactions.failed(connection, ex);
+				throw ex;
+			}
 		}
 		this.primaries.put(url, System.nanoTime());
 		return false;

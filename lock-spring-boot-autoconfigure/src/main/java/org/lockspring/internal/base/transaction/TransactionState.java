@@ -84,7 +84,10 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/** Run the last checks of a transaction, and note that it has passed them. */
 	public static void committing(TransactionExecution transaction) {
 		of(transaction).ifPresent((state) -> {
-			state.checks.forEach(Runnable::run);
+			// A check can add another
+			for (int i = 0; i < state.checks.size(); i++) {
+				state.checks.get(i).run();
+			}
 			state.phase = Phase.COMMITTING;
 		});
 	}
@@ -198,7 +201,10 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	 * a {@link #status()}. Its exception rolls the transaction back.
 	 */
 	public static void checkLast(Runnable check) {
-		current().orElseThrow().checks.add(check);
+		List<Runnable> checks = current().orElseThrow().checks;
+		if (!checks.contains(check)) {
+			checks.add(check);
+		}
 	}
 
 	/** Return the status of the current transaction, if its manager has listeners. */

@@ -1,0 +1,27 @@
+package org.lockspring.jdbc;
+
+import java.util.regex.Pattern;
+
+/** The settings that change what fencing may do, as the driver shows them in its URL. */
+enum DriverSetting {
+
+	/** MariaDB's driver takes one ended connection for a dead server, and avoids it. */
+	FAILOVER("jdbc:mariadb:[a-z-]+://"),
+
+	/** It also sends a lost transaction again, and ignores the update counts. */
+	REPLAY("jdbc:mariadb:[a-z-]+://.*[?&]transactionReplay=true"),
+
+	/** MySQL's driver closes the connection instead of cancelling a statement. */
+	FATAL_TIMEOUT("jdbc:mysql.*[?&]queryTimeoutKillsConnection=(?i:true|yes)");
+
+	private final Pattern url;
+
+	DriverSetting(String url) {
+		this.url = Pattern.compile(url);
+	}
+
+	boolean isIn(String url) {
+		return this.url.matcher(url).lookingAt();
+	}
+
+}
