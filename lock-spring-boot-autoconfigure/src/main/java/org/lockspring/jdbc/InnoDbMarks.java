@@ -2,6 +2,7 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,6 +53,12 @@ final class InnoDbMarks implements MarkStatements {
 	// Behind a proxy, the number could belong to another server, or to the proxy itself
 	private static final String KILL = "KILL CONNECTION IF(IS_USED_LOCK(:gate) = CONNECTION_ID(), {session}, 0)";
 
+	private final Duration claimTimeout;
+
+	InnoDbMarks(Duration claimTimeout) {
+		this.claimTimeout = claimTimeout;
+	}
+
 	@Override
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
 		FenceTable brief = table.withTimeout(GRACE);
@@ -61,8 +68,10 @@ final class InnoDbMarks implements MarkStatements {
 
 	@Override
 	public boolean rely(JdbcSession session, Mark mark) {
-		// A new row can wait for a gap lock
-		return completes(session, () -> session.withTimeout(GRACE).update(RELY, parameters(mark)));
+		// A new row can wait for a gap lock of the transaction that it relies on. That
+		// one then exempts itself, which is the last resort, and has to outwait a backup
+		Duration timeout = (mark.reliedOn() == mark.transaction()) ? this.claimTimeout : GRACE;
+		return completes(session, () -> session.withTimeout(timeout).update(RELY, parameters(mark)));
 	}
 
 	@Override

@@ -65,7 +65,8 @@ final class JdbcClaims {
 
 	/** Begin to end stale transactions. */
 	void terminate(TerminationSettings settings) {
-		this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings.pools());
+		this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings.pools(), this.claimTimeout,
+				this.reporter);
 	}
 
 	Optional<StaleTransactions> stale() {
@@ -204,9 +205,10 @@ final class JdbcClaims {
 			statements.run();
 		}
 		catch (UnusableTableException ex) {
+			String hint = (this.stale == null || ex.isMissing()) ? "" : ". " + TerminationRights.POSSIBLE_CAUSE;
 			throw new LockUnavailableException(
 					"The table %s, which stores fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
-							ex.problem(), ex.remedy(TableKind.FENCE, table.session().database())),
+							ex.problem() + hint, ex.remedy(TableKind.FENCE, table.session().database())),
 					ex, false);
 		}
 	}
@@ -226,7 +228,7 @@ final class JdbcClaims {
 
 	private LockUnavailableException blocked(FenceClaim claim, DataAccessException cause,
 			@Nullable Duration serverLimit) {
-		this.blocked.timedOut(claim, cause, serverLimit, stale().map(StaleTransactions::remedy).orElse(REMEDY));
+		this.blocked.timedOut(claim, cause, serverLimit, stale().map((ending) -> ending.remedy(cause)).orElse(REMEDY));
 		LockUnavailableException failure = timedOut(claim.resource(), cause);
 		failure.addSuppressed(new AlreadyLogged());
 		return failure;

@@ -17,7 +17,7 @@ record Mark(FenceClaim claim, boolean shown, int transaction, int reliedOn, int 
 	/** The id of no transaction. */
 	static final int NONE = 0;
 
-	/** Return the mark of a claim outside of transactions, which shows nothing. */
+	/** Return the mark of a claim that shows nothing. */
 	static Mark blank(FenceClaim claim) {
 		return new Mark(claim, false, NONE, NONE, 0);
 	}

@@ -11,6 +11,8 @@ import org.lockspring.internal.base.transaction.TerminableClaim;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.sql.FenceClaim;
 
+import org.springframework.dao.DataAccessException;
+
 /**
  * An open claim of a {@link MarkedTransaction}.
  *
@@ -19,7 +21,8 @@ import org.lockspring.sql.FenceClaim;
  * @param sameDatabase whether that transaction is known to use the database of this one
  */
 record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transaction, JdbcSession session,
-		Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase) implements TerminableClaim {
+		Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase,
+		TerminationRights rights) implements TerminableClaim {
 
 	@Override
 	public void run() {
@@ -34,13 +37,23 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	@Override
 	public boolean markReliance(Claimant claimant) {
 		return this.current.get()
-			.map((relying) -> relying.relyOn(this.transaction, this.claim, claimant, this.session))
+			.map((relying) -> send(() -> relying.relyOn(this.transaction, this.claim, claimant, this.session)))
 			.orElse(false);
 	}
 
 	@Override
 	public boolean isMarkSeen() {
-		return this.sameDatabase.getAsBoolean() && this.transaction.passGate(this.session);
+		return this.sameDatabase.getAsBoolean() && send(() -> this.transaction.passGate(this.session));
+	}
+
+	private boolean send(BooleanSupplier statement) {
+		try {
+			return statement.getAsBoolean();
+		}
+		catch (DataAccessException ex) {
+			throw (ex instanceof UnusableTableException) ? this.rights.refusal(this.claim, ex)
+					: this.rights.explain(this.claim, ex);
+		}
 	}
 
 	@Override

@@ -56,6 +56,9 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private final TerminationRights rights;
 
+	/** Whether it shows no token, although it may end other transactions. */
+	private final boolean spared;
+
 	private final Connection pooled;
 
 	/** The pool's wrapper is also closed if it has only been returned. */
@@ -68,16 +71,20 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private @Nullable Exemption exemption;
 
-	MarkedTransaction(MarkStatements statements, SqlDatabase database, TerminationRights rights, Connection pooled) {
+	MarkedTransaction(MarkStatements statements, JdbcSession session, TerminationRights rights, Connection pooled) {
 		this.statements = statements;
-		this.database = database;
+		this.database = session.database();
+		this.spared = !rights.survivesTermination(session);
 		this.rights = rights;
 		this.pooled = pooled;
 		this.physical = OpenTransaction.unwrap(pooled);
 	}
 
-	/** Return the mark for a claim of this transaction; empty if it shows none. */
+	/** Return the mark for a claim of this transaction; empty if it ends no other one. */
 	Optional<Mark> mark(FenceClaim claim, Claimant claimant) {
+		if (this.spared && !claim.sent()) {
+			return Optional.of(Mark.blank(claim));
+		}
 		return shows(claim, claimant) ? Optional.of(slot(claim, true, Mark.NONE)) : Optional.empty();
 	}
 
@@ -93,7 +100,7 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	/** Nobody can tell whether a sender still holds its lock. */
 	private boolean shows(FenceClaim claim, Claimant claimant) {
-		if (!claim.sent() && this.shown.size() < MAX_KEYS && !this.rights.releasesEarly()) {
+		if (!this.spared && !claim.sent() && this.shown.size() < MAX_KEYS && !this.rights.releasesEarly()) {
 			this.shown.putIfAbsent(claim, claimant);
 		}
 		return this.shown.containsKey(claim);
@@ -168,7 +175,9 @@ final class MarkedTransaction implements TerminableTransaction {
 	/** Return what the driver knows of the connection, or finds out if asked to. */
 	boolean isConnected(boolean ask) {
 		try {
-			return ask ? this.physical.isValid((int) MarkStatements.GRACE.toSeconds()) : !this.physical.isClosed();
+			// A driver may have reconnected, but the pool has seen the error
+			return ask ? !this.pooled.isClosed() && this.physical.isValid((int) MarkStatements.GRACE.toSeconds())
+					: !this.physical.isClosed();
 		}
 		catch (SQLException ex) {
 			return false;

@@ -13,12 +13,15 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.Assumption;
 import org.lockspring.internal.base.jdbc.Routing;
 import org.lockspring.internal.base.jdbc.TerminationSettings;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.transaction.Claimant;
 import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlTrait;
+
+import org.springframework.dao.DataAccessException;
 
 /**
  * Ends the transactions of older holders that block a valid one.
@@ -32,7 +35,7 @@ final class StaleTransactions {
 
 	private static final MarkStatements POSTGRESQL = new PostgreSqlMarks();
 
-	private static final MarkStatements INNODB = new InnoDbMarks();
+	private final MarkStatements innoDb;
 
 	private final DataSource dataSource;
 
@@ -40,21 +43,24 @@ final class StaleTransactions {
 
 	private final SecondConnections second;
 
-	private final TerminationRights rights = new TerminationRights();
+	private final TerminationRights rights;
 
-	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, UnaryOperator<DataSource> pools) {
+	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, UnaryOperator<DataSource> pools,
+			Duration claimTimeout, Reporter reporter) {
+		this.innoDb = new InnoDbMarks(claimTimeout);
+		this.rights = new TerminationRights(reporter);
 		this.dataSource = dataSource;
 		this.autoCommit = autoCommit;
 		this.second = new SecondConnections(dataSource, autoCommit, pools);
 	}
 
-	private static Optional<MarkStatements> statements(JdbcSession session) {
+	private Optional<MarkStatements> statements(JdbcSession session) {
 		SqlDialect dialect = session.dialect();
 		if (dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
 			return Optional.of(POSTGRESQL);
 		}
-		return (dialect.has(SqlTrait.LOCKS_GAPS) && (dialect.supports("MySQL") || dialect.supports("MariaDB")))
-				? Optional.of(INNODB) : Optional.empty();
+		return (dialect.has(SqlTrait.LOCKS_GAPS) && (dialect.supports("MySQL") || dialect.supports("MariaDB"))
+				&& this.rights.survivesTimeout(session)) ? Optional.of(this.innoDb) : Optional.empty();
 	}
 
 	/** Return the thread's transaction, unless it cannot be marked. */
@@ -63,7 +69,7 @@ final class StaleTransactions {
 			.flatMap(
 					(statements) -> TerminationState
 						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
-								() -> new MarkedTransaction(statements, session.database(), this.rights,
+								() -> new MarkedTransaction(statements, session, this.rights,
 										OpenTransaction.connection(this.dataSource))))
 			.map(MarkedTransaction.class::cast);
 	}
@@ -72,7 +78,7 @@ final class StaleTransactions {
 	OpenClaim terminable(OpenClaim open, FenceClaim claim, JdbcSession session) {
 		return current(session)
 			.<OpenClaim>map((transaction) -> new MarkedClaim(open, claim, transaction, session, () -> current(session),
-					sameDatabase(session)))
+					sameDatabase(session), this.rights))
 			.orElse(open);
 	}
 
@@ -131,9 +137,13 @@ final class StaleTransactions {
 	}
 
 	/** Return what to do about a blockage that no termination has ended. */
-	String remedy() {
+	String remedy(DataAccessException timeout) {
+		if (timeout.getCause() instanceof RuntimeException search) {
+			return TerminationSettings.PROPERTY + " cannot end it: " + TerminationRights.reason(search);
+		}
 		return this.rights.recentDenial()
-			.map((denied) -> "The library may not end it (" + denied.evidence() + "): " + denied.remedy())
+			.map((denied) -> TerminationSettings.PROPERTY + " may not end it (" + denied.evidence() + "): "
+					+ denied.remedy())
 			.orElse("The library could not establish that the transaction belongs to an older "
 					+ "holder and is safe to end. If it stays, end it in the database");
 	}
@@ -143,8 +153,8 @@ final class StaleTransactions {
 		try {
 			return this.autoCommit
 				.call((session) -> statements(session).map((statements) -> this.rights.check(statements, session))
-					.orElseGet(() -> TerminationRights
-						.unknown(TerminationSettings.PROPERTY + " only applies to PostgreSQL, MySQL and MariaDB")));
+					.orElseGet(() -> TerminationRights.unknown(TerminationSettings.PROPERTY
+							+ " only applies to PostgreSQL, MySQL and MariaDB, without queryTimeoutKillsConnection")));
 		}
 		catch (RuntimeException ex) {
 			return TerminationRights.unknown(String.valueOf(ex.getMessage()));

@@ -44,6 +44,8 @@ final class Succession {
 
 	private final TerminationRights rights;
 
+	private @Nullable RuntimeException failedSearch;
+
 	Succession(FenceTable table, MarkStatements statements, Mark mark, Claimant claimant,
 			@Nullable MarkedTransaction own, SecondConnections second, TerminationRights rights) {
 		this.table = table;
@@ -56,6 +58,15 @@ final class Succession {
 	}
 
 	void claim(Consumer<FenceTable> ordinary, Duration timeout) {
+		try {
+			takeOver(ordinary, timeout);
+		}
+		catch (DataAccessException ex) {
+			throw this.rights.explain(this.mark.claim(), ex);
+		}
+	}
+
+	private void takeOver(Consumer<FenceTable> ordinary, Duration timeout) {
 		ClaimDeadline grace = ClaimDeadline.after(MarkStatements.GRACE);
 		ClaimDeadline deadline = ClaimDeadline.after(timeout);
 		while (!this.statements.tryClaim(this.table, this.mark, ordinary)) {
@@ -68,7 +79,8 @@ final class Succession {
 				continue;
 			}
 			if (deadline.hasPassed()) {
-				throw new QueryTimeoutException("Another transaction has kept the row of the fencing token locked");
+				throw new QueryTimeoutException("Another transaction has kept the row of the fencing token locked",
+						this.failedSearch);
 			}
 			if (search == Search.NOTHING) {
 				// The database detects no deadlock while we poll
@@ -87,8 +99,10 @@ final class Succession {
 			}
 			return this.second.tryCall(this::endOlder).orElse(Search.UNDECIDED);
 		}
-		catch (DataAccessException ex) {
+		catch (RuntimeException ex) {
+			// A proxy in this process may refuse a statement with an exception of its own
 			logger.debug("The search for stale transactions has failed", ex);
+			this.failedSearch = ex;
 			return Search.UNDECIDED;
 		}
 	}

@@ -4,13 +4,28 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
 import org.lockspring.internal.base.jdbc.TerminationSettings;
+import org.lockspring.internal.base.report.AlreadyLogged;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.sql.FenceClaim;
+
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.UncategorizedSQLException;
 
 /** What is known about whether connections may be ended. */
 final class TerminationRights {
+
+	static final String POSSIBLE_CAUSE = "The statement may be one that only " + TerminationSettings.PROPERTY
+			+ " needs";
 
 	private static final Assumption UNKNOWN = Assumption
 		.unchecked("The database user may end the connection of a stalled holder")
@@ -24,9 +39,58 @@ final class TerminationRights {
 	/** Only a termination shows whether another user's connection can be ended. */
 	private static final Duration DENIAL_MEMORY = Duration.ofHours(1);
 
+	private static final Report FAILOVER = spared("failover",
+			"in its failover modes, MariaDB's driver would take an ended connection for a dead server, and write to another one",
+			"For takeovers, use a URL without a failover mode, whose address follows the primary");
+
+	private static final Report FATAL_TIMEOUT = spared("query-timeout",
+			"with queryTimeoutKillsConnection, the next holder would lose its connection after a second",
+			"Remove that setting from the URL");
+
+	private static final Report REFUSED = new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
+			"a claim has failed, perhaps because a proxy or a full server cannot run or cancel the statements of this property",
+			"In that case, raise the server's connection limit, or remove the property")
+		.named("failed-claim");
+
+	/** MySQL's errors for a full server, which the overdue statement receives. */
+	private static final Set<Integer> NO_CONNECTION_TO_CANCEL = Set.of(1040, 1203, 1226);
+
+	private final Reporter reporter;
+
 	private volatile @Nullable Denial denial;
 
 	private volatile boolean releasesEarly;
+
+	TerminationRights(Reporter reporter) {
+		this.reporter = reporter;
+	}
+
+	/** An unmet assumption would stop applications that run well without takeovers. */
+	private static Report spared(String name, String reason, String remedy) {
+		return new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
+				"this instance is spared, so its stalled holders block their keys: " + reason, remedy)
+			.named(name);
+	}
+
+	/** Return whether a session's driver tolerates that its connection is ended. */
+	boolean survivesTermination(JdbcSession session) {
+		return lacks(session, DriverSetting.FAILOVER, FAILOVER);
+	}
+
+	/**
+	 * Return whether it tolerates the timeout by which a successor notices a blockage.
+	 */
+	boolean survivesTimeout(JdbcSession session) {
+		return lacks(session, DriverSetting.FATAL_TIMEOUT, FATAL_TIMEOUT);
+	}
+
+	private boolean lacks(JdbcSession session, DriverSetting setting, Report report) {
+		boolean present = setting.isIn(session.url());
+		if (present) {
+			this.reporter.report(report);
+		}
+		return !present;
+	}
 
 	static Assumption unknown(String reason) {
 		return UNKNOWN.withEvidence(null, reason);
@@ -36,6 +100,9 @@ final class TerminationRights {
 	Assumption check(MarkStatements statements, JdbcSession session) {
 		if (this.releasesEarly) {
 			return EARLY_RELEASE;
+		}
+		if (!survivesTermination(session)) {
+			return unknown(FAILOVER.problem());
 		}
 		return revoked(statements, session).or(this::recentDenial)
 			.orElseGet(() -> UNKNOWN.withEvidence(true, "for the connections of the same user"));
@@ -58,6 +125,28 @@ final class TerminationRights {
 				: revoked(statements, session).orElseGet(() -> unmet(evidence, statements.grantForOtherUsers(session)));
 		this.denial = new Denial(unmet, ClaimDeadline.after(DENIAL_MEMORY));
 		return true;
+	}
+
+	/** Return the caller's exception for an error of a statement with a mark. */
+	RuntimeException explain(FenceClaim claim, DataAccessException error) {
+		// An aborted transaction and a pool's closed connection have no vendor code
+		int code = (error.getCause() instanceof SQLException sql) ? sql.getErrorCode() : 0;
+		return (NO_CONNECTION_TO_CANCEL.contains(code) || (code != 0 && error instanceof UncategorizedSQLException))
+				? refusal(claim, error) : error;
+	}
+
+	/** Report a refusal by a proxy or a full server, once. */
+	LockUnavailableException refusal(FenceClaim claim, DataAccessException error) {
+		String cause = "Lock %s could not be claimed: %s".formatted(LockRequest.describe(claim.resource()),
+				reason(error));
+		this.reporter.report(REFUSED.on(cause));
+		LockUnavailableException refusal = new LockUnavailableException(cause + ". " + POSSIBLE_CAUSE, error, true);
+		refusal.addSuppressed(new AlreadyLogged());
+		return refusal;
+	}
+
+	static String reason(RuntimeException error) {
+		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
 	}
 
 	/** Note that a transaction has returned its connection before it passed its gate. */

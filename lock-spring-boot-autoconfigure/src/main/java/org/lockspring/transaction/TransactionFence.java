@@ -474,8 +474,11 @@ public final class TransactionFence
 			}
 		}
 		FencedLeases.register(fenced, lease, transaction);
+		if (fenced.refusal().anyMatch(AlreadyLogged::marks)) {
+			return false; // it commits nothing, even if its rollback finds no connection
+		}
 		TransactionState.writesUnder(lease, whole && fenced.hasClaims());
-		return fenced.refusal().noneMatch(AlreadyLogged::marks);
+		return true;
 	}
 
 	private static Map<FencingGuard, ClaimWait> waitsAt(List<FencingGuard> guards) {
