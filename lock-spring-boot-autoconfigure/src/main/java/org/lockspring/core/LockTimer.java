@@ -7,6 +7,7 @@ import java.util.function.LongSupplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.base.thread.FullHeap;
 
 /**
  * Runs one task for all locks whenever something has to happen. Most locks are released
@@ -51,7 +52,7 @@ final class LockTimer implements AutoCloseable {
 	private synchronized void advanceAlarm(long time) {
 		if (time < this.next && !this.closed) {
 			cancelAlarm();
-			this.alarm = this.scheduler.schedule(time - this.scheduler.now(), this::run);
+			this.alarm = this.scheduler.schedule(time - this.scheduler.now(), FullHeap.outlasting(this::run));
 			this.next = time;
 		}
 	}

@@ -48,7 +48,7 @@ final class Alarms {
 	/** Run a task after a delay in nanoseconds, unless it is cancelled. */
 	Future<?> set(long delay, Runnable task) {
 		Slot slot = new Slot(now() + Math.min(delay, Long.MAX_VALUE / 2), this.numbers.incrementAndGet());
-		FutureTask<Boolean> alarm = new FutureTask<>(task, true) {
+		FutureTask<Boolean> alarm = new FutureTask<>(FullHeap.outlasting(task), true) {
 
 			@Override
 			protected void done() {
@@ -83,7 +83,7 @@ final class Alarms {
 
 	private void run() {
 		try {
-			ringUntilIdle();
+			FullHeap.outlasting(this::ringUntilIdle).run();
 		}
 		finally {
 			this.thread.set(null);
