@@ -208,14 +208,14 @@ class ArchitectureTests {
 	 */
 	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedKeys#timedOut", "CacheRepair#apply",
 			"Campaign#awaitDecision", "FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon",
-			"HeldLease#endKeeping", "LeaseLoss#publish", "LeaseRelease#released", "LeaderElection#failed",
-			"LeaderElection#revoke", "LeaseObservers#call", "LettuceCommands#failed", "ListenerGuard#abandon",
-			"ListenerGuard#committed", "ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
+			"LeaseLoss#publish", "LeaderElection#failed", "LeaderElection#revoke", "LeaseObservers#call",
+			"LettuceCommands#reconnect", "ListenerGuard#abandon", "ListenerGuard#committed", "ListenerGuard#pause",
+			"LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
-			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTemplate#end", "LockTimer#run", "LockedSection#cancel",
-			"LockedSection#leave", "LocksEndpoint#release", "LostCounterRepair#recovers", "LostTransactions#close",
+			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#cancel",
+			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
 			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
-			"ReactiveKeptLeases#release", "RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow",
+			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",
 			"Succession#terminate", "TransactionClaims#notRestored", "TransactionFence#acquired",
 			"TransactionFence#fence");
 

@@ -117,6 +117,9 @@ final class HeldLease
 
 	@Override
 	public void report(LeaseEvent event, Executor executor) {
+		if (event == LeaseEvent.RENEWING) {
+			this.loss.renewing();
+		}
 		LeaseReports current = this.reports;
 		if (current != null) {
 			current.add(event);
@@ -255,6 +258,11 @@ final class HeldLease
 	}
 
 	// Losing
+
+	@Override
+	public void renewed(@Nullable Throwable failure) {
+		this.loss.renewed(failure);
+	}
 
 	@Override
 	public void forsaken(long minHoldEnd) {
@@ -476,19 +484,11 @@ final class HeldLease
 
 	private boolean isKept() {
 		for (LeaseParticipant participant : this.engine.participants()) {
-			if (participant.keep(this, this::endKeeping)) {
+			if (participant.keep(this, () -> leave(true).join())) {
 				return true;
 			}
 		}
 		return false;
-	}
-
-	private void endKeeping() {
-		leave(true).join();
-		LockLostException lost = reportedLoss();
-		if (lost != null) {
-			logger.warn(lost.getMessage());
-		}
 	}
 
 	/**

@@ -55,6 +55,9 @@ final class LeaseLoss {
 	/** Whether the entry was in doubt, or a failure may mean that it is gone. */
 	private volatile boolean doubted;
 
+	/** What the log says about the renewals since the last one with a response. */
+	private volatile String renewal = "";
+
 	/**
 	 * Create the state of a valid lease.
 	 * @param lease is the first to learn of the loss
@@ -88,6 +91,16 @@ final class LeaseLoss {
 
 	void doubt() {
 		this.doubted = true;
+	}
+
+	void renewing() {
+		if (this.renewal.isEmpty()) {
+			this.renewal = ". Its last renewal has had no response";
+		}
+	}
+
+	void renewed(@Nullable Throwable failure) {
+		this.renewal = (failure != null) ? ". Its last renewal has failed: " + LockLines.cause(failure) : "";
 	}
 
 	/** Note the failure of a critical section. */
@@ -146,6 +159,7 @@ final class LeaseLoss {
 	 */
 	void explain(@Nullable Ownership found) {
 		this.explanation = (found == Ownership.TAKEN) ? lost(found) : null;
+		explained().ifPresent((taken) -> this.engine.lossLog().explained(String.valueOf(taken.getMessage())));
 	}
 
 	Optional<LockLostException> explained() {
@@ -153,6 +167,7 @@ final class LeaseLoss {
 	}
 
 	private void publish(LockLostException lost) {
+		this.engine.lossLog().lost(lost.getMessage() + this.renewal);
 		try {
 			this.engine.losses()
 				.accept(new LockLostEvent(this.request.key(), this.name, this.request.mode(), this.token,

@@ -65,7 +65,7 @@ final class LeaseRelease {
 				// The observers then run here, which saves a switch of threads
 				answer.handle((found, ex) -> true).join();
 			}
-			CompletableFuture<Void> ended = whenAnswered(answer, awaited, (found, ex) -> released(found, ex, awaited));
+			CompletableFuture<Void> ended = whenAnswered(answer, awaited, this::released);
 			return !awaited ? explained : explained.isDone() ? ended : CompletableFuture.allOf(explained, ended);
 		}
 		finally {
@@ -119,9 +119,8 @@ final class LeaseRelease {
 
 	/**
 	 * Report the answer to the release, which may reveal that the lock had been lost.
-	 * @param awaited whether the caller reports such a loss
 	 */
-	private void released(@Nullable Ownership found, @Nullable Throwable failure, boolean awaited) {
+	private void released(@Nullable Ownership found, @Nullable Throwable failure) {
 		if (failure != null) {
 			this.engine.outages()
 				.of(this.lease.request().mode())
@@ -131,9 +130,6 @@ final class LeaseRelease {
 		}
 		else if (found != null && found != Ownership.HELD && !this.loss.isLost()) {
 			this.loss.lose(found, Runnable::run);
-			if (!awaited) {
-				logger.warn(this.loss.future().join().getMessage());
-			}
 			return;
 		}
 		this.lease.report(this.loss.isStale() ? LeaseEvent.STALE : LeaseEvent.RELEASED);

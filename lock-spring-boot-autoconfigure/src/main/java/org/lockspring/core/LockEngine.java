@@ -13,11 +13,12 @@ import org.lockspring.internal.base.report.Reporter;
  * @param losses notified of every lease that is lost
  */
 record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
-		Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages) {
+		Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages, LossLog lossLog) {
 
 	LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings, List<LeaseParticipant> participants,
 			Consumer<LockLostEvent> losses, Reporter reporter) {
-		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler));
+		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler),
+				new LossLog(scheduler::now));
 	}
 
 	/** Return the participants that also have an internal role. */

@@ -351,6 +351,7 @@ final class LockLines implements AutoCloseable {
 
 	private void renewed(Effect.Renew request, long sentAt, @Nullable Ownership found, @Nullable Throwable failure) {
 		Holding holder = holding(request.caller());
+		holder.renewed(failure);
 		if (failure != null) {
 			debug("Lock " + request.attempt().description() + " could not be renewed", failure);
 		}
@@ -610,8 +611,9 @@ final class LockLines implements AutoCloseable {
 	}
 
 	static LockUnavailableException shuttingDown(LockRequest request) {
-		return new LockUnavailableException(
-				"Lock " + request.description() + " is not acquired: the application is shutting down", null, false);
+		return new LockUnavailableException("Lock " + request.description()
+				+ " is not acquired: the application is shutting down. To finish queued "
+				+ "@Async calls first, shut their executor down in a ContextClosedEvent listener", null, false);
 	}
 
 	/** Lets a line handle one event. */
@@ -691,6 +693,9 @@ final class LockLines implements AutoCloseable {
 		 * @param minHoldEnd the time before which it must not be released
 		 */
 		void forsaken(long minHoldEnd);
+
+		/** Learn why a renewal has failed, or that the store has responded. */
+		void renewed(@Nullable Throwable failure);
 
 		/** Receive the result of a request for another ttl. */
 		void extended(@Nullable Ownership found, @Nullable Throwable failure);

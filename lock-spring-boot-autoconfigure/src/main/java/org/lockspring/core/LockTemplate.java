@@ -9,8 +9,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockHolder;
@@ -39,8 +37,6 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * @since 0.1.0
  */
 public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastructureBean {
-
-	private static final Log logger = LogFactory.getLog(LockTemplate.class);
 
 	private final LockEngine engine;
 
@@ -347,7 +343,6 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 					.formatted(holder.request().description()));
 		this.engine.lines().forsake(holder);
 		holder.lose(lost);
-		logger.warn(lost.getMessage());
 	}
 
 	/** Return whether no caller holds a lock or waits for one. */

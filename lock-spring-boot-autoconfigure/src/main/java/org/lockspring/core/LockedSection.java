@@ -165,9 +165,6 @@ final class LockedSection {
 			else if (lost != null && held.mode() == LockMode.CORRECTNESS && !held.isFenced()) {
 				outcome = outcomeUnknown(lost);
 			}
-			else if (lost != null) {
-				logger.warn(lost.getMessage());
-			}
 		}
 		if (outcome instanceof RuntimeException replaced && !replaced.equals(failure)) {
 			throw replaced;

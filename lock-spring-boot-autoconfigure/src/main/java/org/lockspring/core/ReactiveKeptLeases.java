@@ -14,9 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
-import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
@@ -29,8 +26,6 @@ import reactor.core.publisher.Mono;
  * concurrent branches must still exclude each other, so they take turns for each key.
  */
 final class ReactiveKeptLeases {
-
-	private static final Log logger = LogFactory.getLog(ReactiveKeptLeases.class);
 
 	/** The leases of each key, which may belong to different templates. */
 	private final Map<String, Set<HeldLease>> leases = new ConcurrentHashMap<>();
@@ -145,9 +140,8 @@ final class ReactiveKeptLeases {
 	}
 
 	void release(HeldLease lease) {
-		LockLostException lost = of(lease.key()).remove(lease) ? lease.leaveSection() : null;
-		if (lost != null) {
-			logger.warn(lost.getMessage());
+		if (of(lease.key()).remove(lease)) {
+			lease.leaveSection();
 		}
 	}
 

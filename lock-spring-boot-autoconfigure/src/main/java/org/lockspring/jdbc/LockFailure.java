@@ -14,6 +14,7 @@ import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.TransientDataAccessException;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
 
 /**
  * Interprets the exceptions of a {@link JdbcSession}, and the classes of SQL states that
@@ -94,6 +95,10 @@ final class LockFailure {
 		String advice = (ex instanceof RowBlockedException)
 				? "End the transaction that has locked its row in the table " + table
 				: "Check spring.datasource.* and the server";
+		if (ex instanceof CannotGetJdbcConnectionException) {
+			advice += ". If it accepts connections, limit the wait for silent ones: set PostgreSQL's loginTimeout, "
+					+ "and the validation-timeout of a pool that the locks share";
+		}
 		return (remedy != null) ? new LockUnavailableException(message + remedy, error, false)
 				: new LockUnavailableException(message + advice, error, true);
 	}

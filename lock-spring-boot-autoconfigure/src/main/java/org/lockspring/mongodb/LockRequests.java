@@ -33,7 +33,8 @@ final class LockRequests {
 							+ LockCollection.NAME;
 				case REFUSED -> MongoFailure.REFUSAL_REMEDY;
 				case PASSING ->
-					"Check that the primary and a majority of the members respond within lock.mongodb.timeout";
+					"Check that the primary and a majority of the members respond within lock.mongodb.timeout. "
+							+ "If they do, add maxIdleTimeMS=10000 to the connection string, so that the pool drops silent connections";
 			};
 			throw new LockUnavailableException("%s in MongoDB: %s. %s".formatted(failure, ex.getMessage(), remedy), ex,
 					kind == MongoFailure.PASSING);

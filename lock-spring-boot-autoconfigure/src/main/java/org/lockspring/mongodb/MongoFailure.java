@@ -32,8 +32,8 @@ enum MongoFailure {
 			6, 7, 89, 91, 133, 134, 189, 202, 9001, 10107, 11600, 11602, 13435, 13436,
 			// A wait has ended, or an operator has killed the request
 			24, 46, 50, 64, 175, 262, 11601,
-			// Another request, a drop or a moved chunk has interfered
-			26, 63, 112, 117, 150, 251, 11000, 13388,
+			// Another request, a drop, a moved chunk or a migration has interfered
+			26, 63, 112, 117, 150, 251, 371, 11000, 13388,
 			// Too much load or data: MongoDB, and Cosmos DB
 			146, 462, 14031, 16500);
 

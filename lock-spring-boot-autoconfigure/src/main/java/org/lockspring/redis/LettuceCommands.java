@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 import io.lettuce.core.AbstractRedisAsyncCommands;
@@ -30,8 +30,9 @@ import org.springframework.data.redis.core.script.RedisScript;
 /**
  * Sends commands asynchronously over the connection that a
  * {@link LettuceConnectionFactory} shares between all callers. Redis therefore receives
- * the commands of this process in the order in which they were sent. The JVM loads this
- * class only if Lettuce is present.
+ * the commands of this process in the order in which they were sent, except when the
+ * locks move to a {@link SpareConnection}. The JVM loads this class only if Lettuce is
+ * present.
  */
 final class LettuceCommands extends LockCommands {
 
@@ -50,7 +51,11 @@ final class LettuceCommands extends LockCommands {
 	 */
 	private final boolean reusable;
 
-	private final AtomicLong reconnectedAt = new AtomicLong(System.nanoTime() - MIN_RECONNECT_INTERVAL);
+	private final SpareConnection spare;
+
+	private final AtomicBoolean reconnecting = new AtomicBoolean();
+
+	private volatile long reconnectedAt = System.nanoTime() - MIN_RECONNECT_INTERVAL;
 
 	/** Reset as soon as a command fails. */
 	private volatile @Nullable RedisClusterAsyncCommands<byte[], byte[]> shared;
@@ -58,27 +63,34 @@ final class LettuceCommands extends LockCommands {
 	LettuceCommands(LettuceConnectionFactory connectionFactory) {
 		super(connectionFactory);
 		this.connectionFactory = connectionFactory;
+		this.spare = new SpareConnection(connectionFactory);
 		LettuceClientConfiguration configuration = connectionFactory.getClientConfiguration();
 		boolean timed = configuration.getClientOptions()
 			.map((options) -> options.getTimeoutOptions().isTimeoutCommands())
 			.orElse(false);
 		this.timeoutMillis = timed ? 0 : configuration.getCommandTimeout().toMillis();
-		this.reusable = !connectionFactory.getValidateConnection()
+		this.reusable = connectionFactory.getShareNativeConnection() && !connectionFactory.getValidateConnection()
 				&& !(configuration instanceof LettucePoolingClientConfiguration);
 	}
 
 	@Override
 	CompletableFuture<Boolean> set(byte[] key, byte[] value, long ttlMillis) {
-		return withTimeout(commands().set(key, value, SetArgs.Builder.nx().px(ttlMillis))).thenApply(Objects::nonNull);
+		var commands = commands();
+		return (commands == null) ? super.set(key, value, ttlMillis)
+				: withTimeout(commands.set(key, value, SetArgs.Builder.nx().px(ttlMillis))).thenApply(Objects::nonNull);
 	}
 
 	@Override
 	<T> CompletableFuture<T> evaluate(RedisScript<T> script, boolean known, int keys, byte[][] keysAndArgs) {
+		var commands = commands();
+		if (commands == null) {
+			return super.evaluate(script, known, keys, keysAndArgs);
+		}
 		ScriptOutputType type = LettuceConverters.toScriptOutputType(ReturnType.fromJavaType(script.getResultType()));
 		byte[][] keysOnly = Arrays.copyOf(keysAndArgs, keys);
 		byte[][] args = Arrays.copyOfRange(keysAndArgs, keys, keysAndArgs.length);
-		return withTimeout(known ? commands().evalsha(script.getSha1(), type, keysOnly, args)
-				: commands().eval(script.getScriptAsString(), type, keysOnly, args));
+		return withTimeout(known ? commands.evalsha(script.getSha1(), type, keysOnly, args)
+				: commands.eval(script.getScriptAsString(), type, keysOnly, args));
 	}
 
 	private <T extends @Nullable Object> CompletableFuture<T> withTimeout(RedisFuture<T> answer) {
@@ -90,7 +102,7 @@ final class LettuceCommands extends LockCommands {
 	@Override
 	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
 		boolean mayBlock = this.reusable ? !isOpen(this.shared) : this.connectionFactory.getValidateConnection();
-		return mayBlock
+		return (mayBlock && this.spare.commands() == null)
 				? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get, LibraryTimer::execute)
 				: command.get();
 	}
@@ -107,11 +119,17 @@ final class LettuceCommands extends LockCommands {
 	}
 
 	/**
-	 * Return the shared connection. The factory is asked only if necessary, because it
-	 * creates a connection object whose cost for the client is about that of a command.
+	 * Return the spare or the shared connection. The factory is asked only if necessary,
+	 * because it creates a connection object whose cost for the client is about that of a
+	 * command.
+	 * @return {@code null} if each command needs a connection of its own
 	 */
 	@SuppressWarnings("unchecked")
-	private RedisClusterAsyncCommands<byte[], byte[]> commands() {
+	private @Nullable RedisClusterAsyncCommands<byte[], byte[]> commands() {
+		RedisClusterAsyncCommands<byte[], byte[]> own = this.spare.commands();
+		if (own != null || !this.connectionFactory.getShareNativeConnection()) {
+			return own;
+		}
 		RedisClusterAsyncCommands<byte[], byte[]> last = this.shared;
 		if (last != null && isOpen(last)) {
 			return last;
@@ -125,8 +143,9 @@ final class LettuceCommands extends LockCommands {
 	}
 
 	/**
-	 * Close the shared connection if it leads to a replica. After a failover, the address
-	 * can belong to another server, but the connection to the former master stays open.
+	 * Leave a connection that is silent, or leads to a replica. After a failover, the
+	 * address can belong to another server, but the connection to the former master stays
+	 * open.
 	 */
 	@Override
 	void failed(Throwable failure) {
@@ -135,17 +154,38 @@ final class LettuceCommands extends LockCommands {
 			return;
 		}
 		this.shared = null;
-		long last = this.reconnectedAt.get();
-		long now = System.nanoTime();
-		if (now - last >= MIN_RECONNECT_INTERVAL && RedisFailure.READ_ONLY.isIn(failure)
-				&& this.reconnectedAt.compareAndSet(last, now)) {
+		boolean replica = RedisFailure.READ_ONLY.isIn(failure);
+		if ((replica || !RedisFailure.ANSWERED.isIn(failure))
+				&& System.nanoTime() - this.reconnectedAt >= MIN_RECONNECT_INTERVAL
+				&& this.reconnecting.compareAndSet(false, true)) {
+			this.reconnectedAt = System.nanoTime();
 			// The caller can be a thread of the client
-			var unused = CompletableFuture.runAsync(() -> {
+			LibraryTimer.execute(() -> reconnect(replica));
+		}
+	}
+
+	private void reconnect(boolean replica) {
+		try {
+			if (replica && this.connectionFactory.getShareNativeConnection()) {
 				logger.warn("Redis is a replica that accepts no writes. The shared connection is opened again, "
 						+ "because its address may belong to another server now");
 				this.connectionFactory.resetConnection();
-			}, LibraryTimer::execute);
+			}
+			if (!replica || !this.reusable || this.spare.commands() != null) {
+				this.spare.replace(replica ? null : commands());
+			}
 		}
+		catch (RuntimeException ex) {
+			logger.debug("No new connection to Redis can be opened", ex);
+		}
+		finally {
+			this.reconnecting.set(false);
+		}
+	}
+
+	@Override
+	void close() {
+		this.spare.close();
 	}
 
 }

@@ -16,6 +16,7 @@ import org.springframework.data.redis.connection.RedisScriptingCommands;
 import org.springframework.data.redis.connection.RedisStringCommands.SetOption;
 import org.springframework.data.redis.connection.ReturnType;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
 import org.springframework.data.redis.core.script.RedisScript;
 import org.springframework.data.redis.core.types.Expiration;
 
@@ -52,8 +53,9 @@ class LockCommands {
 	}
 
 	static LockCommands create(RedisConnectionFactory connectionFactory) {
-		return (connectionFactory instanceof LettuceConnectionFactory lettuce && lettuce.getShareNativeConnection())
-				? new LettuceCommands(lettuce) : new LockCommands(connectionFactory);
+		return (connectionFactory instanceof LettuceConnectionFactory lettuce && (lettuce.getShareNativeConnection()
+				|| lettuce.getClientConfiguration() instanceof LettucePoolingClientConfiguration))
+						? new LettuceCommands(lettuce) : new LockCommands(connectionFactory);
 	}
 
 	/**
@@ -149,6 +151,9 @@ class LockCommands {
 	}
 
 	void failed(Throwable failure) {
+	}
+
+	void close() {
 	}
 
 	private static byte[] bytes(String text) {

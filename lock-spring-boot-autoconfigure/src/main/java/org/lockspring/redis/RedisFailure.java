@@ -1,5 +1,6 @@
 package org.lockspring.redis;
 
+import java.net.SocketTimeoutException;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 
@@ -86,6 +87,14 @@ enum RedisFailure {
 		return null;
 	}
 
+	/** Return what to do about a temporary failure. Only Jedis has socket timeouts. */
+	static String advice(Throwable ex) {
+		return "Check spring.data.redis.* and the server" + ((NestedExceptionUtils
+			.getMostSpecificCause(ex) instanceof SocketTimeoutException)
+					? ". If it is up, set spring.data.redis.jedis.pool.max-idle=2, because each silent connection can cost a request"
+					: "");
+	}
+
 	static String describe(Throwable ex) {
 		Throwable root = NestedExceptionUtils.getMostSpecificCause(ex);
 		if (root instanceof TimeoutException) {
@@ -100,11 +109,9 @@ enum RedisFailure {
 	 */
 	static LockUnavailableException translate(Throwable ex, LockAttempt attempt, String what, String address) {
 		String remedy = remedy(ex);
-		return new LockUnavailableException(
-				"Lock %s %s: Redis at %s %s key '%s': %s. %s".formatted(attempt.description(), what, address,
-						(remedy != null) ? "refused" : "did not serve", attempt.name(), describe(ex),
-						(remedy != null) ? remedy : "Check spring.data.redis.* and the server"),
-				ex, remedy == null);
+		return new LockUnavailableException("Lock %s %s: Redis at %s %s key '%s': %s. %s".formatted(
+				attempt.description(), what, address, (remedy != null) ? "refused" : "did not serve", attempt.name(),
+				describe(ex), (remedy != null) ? remedy : advice(ex)), ex, remedy == null);
 	}
 
 }

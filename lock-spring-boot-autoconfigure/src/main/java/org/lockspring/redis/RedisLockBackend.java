@@ -252,10 +252,9 @@ public final class RedisLockBackend
 		}
 		catch (RuntimeException ex) {
 			String remedy = RedisFailure.remedy(ex);
-			throw new LockUnavailableException(
-					"The lock holders cannot be read: Redis at %s did not respond: %s. %s".formatted(
-							this.channels.address(), RedisFailure.describe(ex),
-							(remedy != null) ? remedy : "Check spring.data.redis.* and the server"),
+			throw new LockUnavailableException("The lock holders cannot be read: Redis at %s did not respond: %s. %s"
+				.formatted(this.channels.address(), RedisFailure.describe(ex),
+						(remedy != null) ? remedy : RedisFailure.advice(ex)),
 					ex, remedy == null);
 		}
 	}
@@ -329,6 +328,7 @@ public final class RedisLockBackend
 	@Override
 	public void close() {
 		this.channels.close();
+		this.commands.close();
 	}
 
 }

@@ -57,7 +57,8 @@ final class ZooKeeperConnection {
 	synchronized ZooKeeperSession session() {
 		ZooKeeper zooKeeper = ThrowingSupplier.of(this.client.getZookeeperClient()::getZooKeeper).get();
 		if (this.session == null || !this.session.isOf(zooKeeper)) {
-			this.session = new ZooKeeperSession(zooKeeper, this.timeout);
+			this.session = new ZooKeeperSession(zooKeeper, this.timeout,
+					this.client.getZookeeperClient()::getCurrentConnectionString);
 		}
 		return this.session;
 	}

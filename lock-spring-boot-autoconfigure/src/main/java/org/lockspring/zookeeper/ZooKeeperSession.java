@@ -11,8 +11,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -48,7 +50,14 @@ final class ZooKeeperSession {
 	/** {@code null} after {@link #rest()}. */
 	private volatile @Nullable Future<?> heartbeat;
 
-	ZooKeeperSession(ZooKeeper zooKeeper, Duration timeout) {
+	private final Supplier<String> address;
+
+	private final AtomicBoolean checking = new AtomicBoolean();
+
+	private Future<?> lastBeat = CompletableFuture.allOf();
+
+	ZooKeeperSession(ZooKeeper zooKeeper, Duration timeout, Supplier<String> address) {
+		this.address = address;
 		this.zooKeeper = zooKeeper;
 		this.timeout = timeout;
 		keepContact();
@@ -85,12 +94,27 @@ final class ZooKeeperSession {
 	 */
 	private synchronized void keepContact() {
 		rest();
+		boolean overdue = !this.lastBeat.isDone();
+		if (overdue && isConnected() && this.checking.compareAndSet(false, true)) {
+			LibraryTimer.execute(this::checkConnection);
+		}
 		if (isConnected()) {
-			sync();
+			this.lastBeat = sync().toCompletableFuture();
 		}
 		if (this.zooKeeper.getState().isAlive()) {
-			long pause = Math.max(MIN_PAUSE, this.zooKeeper.getSessionTimeout() / 6);
+			// After a reconnect, the holders have little time left
+			long pause = (overdue || !isConnected()) ? MIN_PAUSE
+					: Math.max(MIN_PAUSE, this.zooKeeper.getSessionTimeout() / 6);
 			this.heartbeat = LibraryTimer.schedule(TimeUnit.MILLISECONDS.toNanos(pause), this::beat);
+		}
+	}
+
+	private void checkConnection() {
+		try {
+			SilentConnection.closeIfSilent(this.zooKeeper, this.address.get(), this.timeout);
+		}
+		finally {
+			this.checking.set(false);
 		}
 	}
 

@@ -116,14 +116,13 @@ class HeldLockTests {
 		String what = "'k' of Job#run was lost while held: it ended and another holder has it now";
 		if (mode == LockMode.CORRECTNESS) {
 			assertThat(outcome).asString().contains(what).containsPattern("held \\d+ ms, ttl 500 ms");
-			assertThat(Instance.warnings(output)).isEmpty();
 		}
 		else {
 			assertThat(outcome).isEqualTo("result");
 			assertThat(output.getOut()).contains(what).containsPattern("held \\d+ ms, ttl 500 ms");
-			assertThat(Instance.warnings(output)).hasSize(1);
 		}
 		await().until(() -> this.one.losses().size() == 1);
+		assertThat(Instance.warnings(output)).hasSize(1);
 		assertThat(redis.command("GET", "app:{k}")).isEqualTo(owner[0]);
 		assertThat(pttl()).isGreaterThan(20_000);
 		taken[0].close();
@@ -143,6 +142,7 @@ class HeldLockTests {
 		catch (LockOutcomeUnknownException ex) {
 			message = ex.getMessage();
 		}
+		await().until(() -> this.one.losses().size() == 1);
 		assertThat((mode == LockMode.CORRECTNESS) ? message : output.getOut()).contains("'k'", "expired")
 			.doesNotContain("another holder")
 			.containsPattern("held \\d+ ms, ttl 500 ms");

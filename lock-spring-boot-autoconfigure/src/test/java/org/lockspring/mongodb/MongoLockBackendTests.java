@@ -278,7 +278,7 @@ class MongoLockBackendTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(ints = { 24, 112, 11601, 16500 })
+	@ValueSource(ints = { 24, 112, 371, 11601, 16500 })
 	void passingErrorStaysRetryable(int code) {
 		failNext("findAndModify", code);
 		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> this.backend.acquire(attempt()))

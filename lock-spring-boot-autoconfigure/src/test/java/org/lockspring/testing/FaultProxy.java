@@ -178,6 +178,19 @@ public final class FaultProxy implements AutoCloseable {
 		this.faults.blackhole();
 	}
 
+	/**
+	 * As {@link #blackhole()}, which it replaces, but only for the connections that are
+	 * open now, as if a NAT had forgotten them. New ones work.
+	 */
+	public void silence() {
+		this.faults.silence();
+	}
+
+	/** Return how many connections were opened since the start. */
+	public int accepted() {
+		return this.faults.accepted();
+	}
+
 	/** End all faults, and the choice made by {@link #only}. */
 	public void heal() {
 		this.faults.heal();

@@ -21,6 +21,11 @@ final class Faults {
 
 	private boolean blackhole;
 
+	private int accepted;
+
+	/** The connections up to this number are silent. */
+	private int silent;
+
 	private int held;
 
 	private int swallowed;
@@ -54,7 +59,29 @@ final class Faults {
 		this.blackhole = true;
 	}
 
+	/** Return the number of a new connection. */
+	synchronized int accept() {
+		return ++this.accepted;
+	}
+
+	synchronized int accepted() {
+		return this.accepted;
+	}
+
+	synchronized void silence() {
+		this.silent = this.accepted;
+		this.blackhole = false;
+		notifyAll();
+	}
+
+	synchronized void awaitEndOfSilence(int connection) throws InterruptedException {
+		while (connection <= this.silent) {
+			wait();
+		}
+	}
+
 	synchronized void heal() {
+		this.silent = 0;
 		this.affected = (request) -> true;
 		this.toSwallow = 0;
 		this.toCut = 0;

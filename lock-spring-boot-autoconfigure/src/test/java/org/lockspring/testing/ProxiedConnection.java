@@ -24,6 +24,8 @@ final class ProxiedConnection {
 
 	private final int port;
 
+	private final int number;
+
 	private final Consumer<ProxiedConnection> onClose;
 
 	/** What is to happen to the replies that are due, in the order of the requests. */
@@ -41,6 +43,7 @@ final class ProxiedConnection {
 		this.client = client;
 		this.host = host;
 		this.port = port;
+		this.number = faults.accept();
 		this.onClose = onClose;
 	}
 
@@ -52,6 +55,8 @@ final class ProxiedConnection {
 		Thread thread = new Thread(() -> {
 			try {
 				loop.run();
+				// Neither side learns that the other has closed a silent connection
+				this.faults.awaitEndOfSilence(this.number);
 			}
 			catch (IOException | InterruptedException ex) {
 				// Either side closed the connection
@@ -79,6 +84,7 @@ final class ProxiedConnection {
 		while (length != -1) {
 			byte[] request = Arrays.copyOf(buffer, length);
 			this.fates.add(this.faults.fateOf(request));
+			this.faults.awaitEndOfSilence(this.number);
 			if (this.closed) {
 				return;
 			}
@@ -115,6 +121,7 @@ final class ProxiedConnection {
 			this.faults.awaitDelay();
 		}
 		this.faults.awaitPassage();
+		this.faults.awaitEndOfSilence(this.number);
 		this.client.getOutputStream().write(reply, 0, length);
 		return true;
 	}

@@ -1,8 +1,10 @@
 package org.lockspring.internal.pool;
 
+import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +24,10 @@ import org.lockspring.internal.base.jdbc.DruidConnections;
 import org.lockspring.internal.base.jdbc.OwnPool;
 
 import org.springframework.boot.jdbc.DataSourceUnwrapper;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
 /**
@@ -40,6 +45,9 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	/** Every connection to an unnamed H2 database opens a database of its own. */
 	private static final Pattern PRIVATE_DATABASE = Pattern.compile("jdbc:h2:mem:(;.*)?");
+
+	/** The standard's SQL state, and the codes of MySQL and MariaDB. */
+	private static final Pattern READ_ONLY = Pattern.compile("25006 .*|HY000 (1290|1836)");
 
 	private final DataSource origin;
 
@@ -118,10 +126,32 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 			evictAfterRefusal();
 			return request.get();
 		}
+		catch (DataAccessException ex) {
+			if (concernsAllConnections(ex)) {
+				evictAfterRefusal();
+			}
+			throw ex;
+		}
 		finally {
 			this.usage.readLock().unlock();
 			disconnectIfStopped(Duration.ZERO);
 		}
+	}
+
+	/**
+	 * Return whether a connection may be silent, or leads to a read-only server. The
+	 * others would each cost another request, or fail until their lifetime ends.
+	 */
+	private boolean concernsAllConnections(DataAccessException ex) {
+		HikariPoolMXBean started = this.pool.getHikariPoolMXBean();
+		if (ex instanceof CannotGetJdbcConnectionException) {
+			// If there is no queue, the test of an idle connection has used up the time
+			return started != null && started.getThreadsAwaitingConnection() == 0 && hasIdleConnection();
+		}
+		// MySQL's driver reports a silent socket as the timeout of its statement
+		return ex instanceof QueryTimeoutException || ex.contains(SocketTimeoutException.class)
+				|| (ex.getMostSpecificCause() instanceof SQLException cause
+						&& READ_ONLY.matcher(cause.getSQLState() + " " + cause.getErrorCode()).matches());
 	}
 
 	@Override
@@ -130,7 +160,14 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		while (this.origin instanceof HikariDataSource hikari && !Login.of(hikari).equals(Login.of(this.pool))) {
 			copyCredentials(hikari);
 		}
-		return this.pool.getConnection();
+		try {
+			return this.pool.getConnection();
+		}
+		catch (SQLTransientConnectionException ex) {
+			// HikariCP's message has only the timeout
+			throw (ex.getCause() instanceof SQLException reason) ? new SQLTransientConnectionException(
+					ex.getMessage() + ": " + reason.getMessage(), ex.getSQLState(), ex.getErrorCode(), reason) : ex;
+		}
 	}
 
 	@Override

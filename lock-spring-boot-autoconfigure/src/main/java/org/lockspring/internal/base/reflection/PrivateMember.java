@@ -4,6 +4,7 @@ import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.TypeReference;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -69,6 +71,10 @@ public enum PrivateMember {
 
 	REDISSON_COMMANDS("org.redisson.RedissonObject", "commandExecutor", "the locks in lock.redisson.names fail"),
 
+	/** Unlike the factory's own provider, this one has no pool. */
+	LETTUCE_CONNECTIONS("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
+			"doCreateConnectionProvider()"),
+
 	KAFKA_BACK_OFF("org.springframework.kafka.listener.DefaultAfterRollbackProcessor", "backOff"),
 
 	KAFKA_FAILURE_TRACKER("org.springframework.kafka.listener.FailedRecordProcessor", "failureTracker"),
@@ -109,13 +115,20 @@ public enum PrivateMember {
 	private static Optional<AccessibleObject> resolve(String owner, String member) {
 		try {
 			Class<?> type = ClassUtils.forName(owner, PrivateMember.class.getClassLoader());
-			AccessibleObject found = member.endsWith("()") ? type.getDeclaredMethod(member.replace("()", ""))
+			AccessibleObject found = member.endsWith("()") ? findMethod(type, member.replace("()", ""))
 					: type.getDeclaredField(member);
 			return Optional.of(found).filter(AccessibleObject::trySetAccessible);
 		}
 		catch (ReflectiveOperationException | LinkageError ex) {
 			return Optional.empty();
 		}
+	}
+
+	private static Method findMethod(Class<?> type, String name) throws NoSuchMethodException {
+		return Stream.of(type.getDeclaredMethods())
+			.filter((method) -> method.getName().equals(name))
+			.min(Comparator.comparingInt(Method::getParameterCount))
+			.orElseThrow(NoSuchMethodException::new);
 	}
 
 	/** Return the members that a library on the class path lacks. */
@@ -142,10 +155,11 @@ public enum PrivateMember {
 	public static void registerHints(ReflectionHints hints, @Nullable ClassLoader classLoader) {
 		for (PrivateMember each : values()) {
 			hints.registerTypeIfPresent(classLoader, each.owner, (type) -> {
-				if (each.member.endsWith("()")) {
-					type.withMethod(each.member.replace("()", ""), List.of(), ExecutableMode.INVOKE);
+				if (each.resolved.orElse(null) instanceof Method method) {
+					type.withMethod(method.getName(), TypeReference.listOf(method.getParameterTypes()),
+							ExecutableMode.INVOKE);
 				}
-				else {
+				else if (!each.isMissing()) {
 					type.withField(each.member);
 				}
 			});
@@ -178,10 +192,10 @@ public enum PrivateMember {
 	 * Read the field, or call the method.
 	 * @return empty for {@code null}, a missing member, or a target of another class
 	 */
-	public Optional<Object> get(Object target) {
+	public Optional<Object> get(Object target, Object... arguments) {
 		return this.resolved.map((found) -> (found instanceof Field field)
 				? (field.getDeclaringClass().isInstance(target) ? ReflectionUtils.getField(field, target) : null)
-				: ReflectionUtils.invokeMethod((Method) found, target));
+				: ReflectionUtils.invokeMethod((Method) found, target, arguments));
 	}
 
 	/** Write the field, unless it is missing. */
