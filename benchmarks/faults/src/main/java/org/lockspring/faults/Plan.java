@@ -109,7 +109,8 @@ record Plan(List<Cell> cells, Duration length, boolean isSelection) {
 		List<Nemesis> combined = cell.backend()
 			.nemeses()
 			.stream()
-			.filter((nemesis) -> nemesis != Nemesis.COMBINED
+			// A worker that is killed or paused could not show that it reconnects
+			.filter((nemesis) -> nemesis != Nemesis.COMBINED && nemesis != Nemesis.SILENT_CONNECTIONS
 					&& Expectations.of(cell.backend(), nemesis).broken().isEmpty())
 			.toList();
 		return Schedule.of(seed, cell.name(), cell.nemesis(), combined, lengthOf(attempt));

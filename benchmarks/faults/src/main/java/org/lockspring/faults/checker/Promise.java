@@ -48,6 +48,9 @@ public enum Promise {
 	 */
 	TAKEOVER(Takeover::violations),
 
+	/** While its old connections are silent, every worker gets locks again. */
+	RECONNECTION(Recovery::reconnected),
+
 	/** Once the faults are over, every workload soon gets its locks again. */
 	LIVENESS(Recovery::live),
 

@@ -5,10 +5,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 import org.lockspring.faults.history.History;
+import org.lockspring.faults.history.Injected;
 import org.lockspring.faults.history.Operation;
+import org.lockspring.faults.workload.Timing;
 
 /**
- * Checks what comes after the faults.
+ * Checks that the locks work again.
  */
 final class Recovery {
 
@@ -67,6 +69,27 @@ final class Recovery {
 	private static boolean endedBefore(Operation operation, long time) {
 		Long end = operation.end();
 		return end != null && end < time;
+	}
+
+	static List<String> reconnected(History history) {
+		return history.faults()
+			.stream()
+			.filter(Injected::silent)
+			.flatMap((fault) -> history.operations()
+				.stream()
+				.map(Operation::worker)
+				.distinct()
+				.filter((worker) -> history.operations()
+					.stream()
+					.noneMatch((operation) -> operation.worker().equals(worker) && grantedDuring(fault, operation)))
+				.map((worker) -> "No lock for %s during %s".formatted(worker, fault.text())))
+			.toList();
+	}
+
+	/** For one ttl, a process can pass a lock on without the store. */
+	private static boolean grantedDuring(Injected fault, Operation operation) {
+		Long granted = operation.granted();
+		return operation.start() - fault.begun() > Timing.TTL.toNanos() && granted != null && granted < fault.ended();
 	}
 
 	static List<String> nothingLeft(History history) {

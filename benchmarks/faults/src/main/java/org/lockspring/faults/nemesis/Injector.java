@@ -50,8 +50,8 @@ public final class Injector {
 			else {
 				fault.kind().end(this.arena, fault);
 				String absent = fault.kind().needsTakeover() ? this.arena.worker(fault).name() : null;
-				injected
-					.add(new Injected(fault.toString(), begun.getOrDefault(fault, start), System.nanoTime(), absent));
+				injected.add(new Injected(fault.toString(), begun.getOrDefault(fault, start), System.nanoTime(), absent,
+						fault.kind() == Nemesis.SILENT_CONNECTIONS));
 			}
 		}
 		return injected;

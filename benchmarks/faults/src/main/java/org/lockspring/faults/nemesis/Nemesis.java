@@ -104,6 +104,13 @@ public enum Nemesis {
 	PARTITION((arena, fault) -> arena.links(fault, FaultProxy::blackhole),
 			(arena, fault) -> arena.links(fault, FaultProxy::heal), 0.5, 1.2, 2),
 
+	/**
+	 * The open connections of all workers go silent, while new ones work. It lasts long
+	 * enough for etcd's client, which waits 10 s before it doubts a connection.
+	 */
+	SILENT_CONNECTIONS((arena, fault) -> arena.allLinks(FaultProxy::silence),
+			(arena, fault) -> arena.allLinks(FaultProxy::heal), 12),
+
 	/** Requests are held up and arrive much later, also if the client has given up. */
 	LATE_REQUESTS((arena, fault) -> arena.links(fault, FaultProxy::holdRequests),
 			(arena, fault) -> arena.links(fault, FaultProxy::heal), 0.5, 1.2),

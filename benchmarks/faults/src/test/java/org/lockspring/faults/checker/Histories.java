@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.faults.history.Accepted;
 import org.lockspring.faults.history.Held;
 import org.lockspring.faults.history.History;
+import org.lockspring.faults.history.Injected;
 import org.lockspring.faults.history.Operation;
 import org.lockspring.faults.history.Outcome;
 import org.lockspring.faults.history.Resource;
@@ -22,6 +23,8 @@ final class Histories {
 	private final List<Resource> others = new ArrayList<>();
 
 	private final List<String> leftovers = new ArrayList<>();
+
+	private final List<Injected> faults = new ArrayList<>();
 
 	private long current;
 
@@ -77,6 +80,11 @@ final class Histories {
 		return this;
 	}
 
+	Histories silent(long begun, long ended) {
+		this.faults.add(new Injected("the silence", millis(begun), millis(ended), null, true));
+		return this;
+	}
+
 	Histories left(String entry) {
 		this.leftovers.add(entry);
 		return this;
@@ -86,7 +94,7 @@ final class Histories {
 	History build() {
 		List<Resource> resources = new ArrayList<>(this.others);
 		resources.add(new Resource("k", 0, this.current, this.accepted));
-		return new History(this.operations, resources, List.of(), millis(1000), Duration.ofMillis(600),
+		return new History(this.operations, resources, this.faults, millis(1000), Duration.ofMillis(600),
 				Duration.ofMillis(500), this.leftovers);
 	}
 

@@ -55,6 +55,18 @@ class RecoveryTests {
 	}
 
 	@Test
+	void workerNeedsALockFromTheStoreWhileItsOldConnectionsAreSilent() {
+		Histories history = new Histories().silent(0, 9000)
+			.held("handed over", "counter", 100, 101, 102, 1L)
+			.refused("refused", 2000, 3000)
+			.held("late", "counter", 8000, 9001, 9002, 3L);
+		assertThat(Promise.RECONNECTION.violations(history.build()))
+			.containsExactly("No lock for w during the silence");
+		assertThat(Promise.RECONNECTION.violations(history.held("new", "counter", 4000, 4001, 4002, 2L).build()))
+			.isEmpty();
+	}
+
+	@Test
 	void entryThatIsLeftIsFound() {
 		assertThat(Promise.NOTHING_LEFT.violations(new Histories().build())).isEmpty();
 		assertThat(Promise.NOTHING_LEFT.violations(new Histories().left("x").build()))
