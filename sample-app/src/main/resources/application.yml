@@ -28,7 +28,8 @@ spring:
   data:
     redis:
       # How long a frozen Redis blocks a request. The default is a minute.
-      timeout: 2s
+      # It must exceed every blocking read of the application.
+      timeout: 3s
   mvc:
     problemdetails:
       enabled: true
