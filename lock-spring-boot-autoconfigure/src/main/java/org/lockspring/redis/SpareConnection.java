@@ -101,10 +101,9 @@ final class SpareConnection {
 					+ "tcpUserTimeout in Lettuce's SocketOptions");
 		}
 		else if (former.client().equals(next.client())) {
-			var unused = former.connection()
-				.getResources()
-				.eventExecutorGroup()
-				.schedule(former.connection()::closeAsync, CLOSE_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+			var unused = former.connection().getResources().eventExecutorGroup().schedule(() -> {
+				var unusedClose = former.connection().closeAsync();
+			}, CLOSE_DELAY.toMillis(), TimeUnit.MILLISECONDS);
 		}
 	}
 

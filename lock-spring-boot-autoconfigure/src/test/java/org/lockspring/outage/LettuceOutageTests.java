@@ -57,7 +57,8 @@ class LettuceOutageTests extends OutageFixture {
 		}
 		try (RespConnection observer = server.connect(TIMEOUT)) {
 			observer.command("SELECT", "3");
-			assertThat((Object) locks.execute("job", (lease) -> observer.command("EXISTS", name("job")))).isEqualTo(1L);
+			Object entries = locks.execute("job", (lease) -> observer.command("EXISTS", name("job")));
+			assertThat(entries).isEqualTo(1L);
 		}
 		relay.heal();
 		locks.close();
