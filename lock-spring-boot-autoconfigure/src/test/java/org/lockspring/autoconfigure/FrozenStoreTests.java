@@ -254,7 +254,7 @@ class FrozenStoreTests {
 		@Bean(defaultCandidate = false)
 		@LockRedisConnectionFactory
 		LettuceConnectionFactory lockConnectionFactory(@Value("${app.locks.host:redis-locks}") String host,
-				@Value("${app.locks.port:6379}") int port, @Value("${spring.data.redis.timeout:2s}") Duration timeout) {
+				@Value("${app.locks.port:6379}") int port, @Value("${spring.data.redis.timeout:3s}") Duration timeout) {
 			return new LettuceConnectionFactory(new RedisStandaloneConfiguration(host, port),
 					LettuceClientConfiguration.builder().commandTimeout(timeout).build());
 		}

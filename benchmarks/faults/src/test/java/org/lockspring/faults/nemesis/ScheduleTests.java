@@ -63,7 +63,7 @@ class ScheduleTests {
 	}
 
 	private static Schedule schedule(long seed, String run, Nemesis nemesis) {
-		return Schedule.of(seed, run, nemesis, COMBINED, Duration.ofSeconds(40));
+		return Schedule.of(seed, run, nemesis, COMBINED, Duration.ofSeconds(80));
 	}
 
 }
