@@ -50,6 +50,7 @@ import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
 import org.lockspring.internal.base.thread.LibraryTimer;
+import org.lockspring.sql.OldRows;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;
@@ -121,6 +122,11 @@ class ArchitectureTests {
 				.of("DistributedLockAspect", "DistributedLockAspectConfigurer", "DistributedLockBeanPostProcessor",
 						"LockDefinitionValidator", "RetryPostProcessor", "LastAdvicePostProcessor")
 				.contains(outermost(type).getSimpleName()));
+
+	private static final String CLEANUP = "internal.base.cleanup";
+
+	/** A released facade of the cleanup, which its name keeps beside the dialects. */
+	private static final DescribedPredicate<JavaClass> OLD_ROWS = JavaClass.Predicates.equivalentTo(OldRows.class);
 
 	private static final String ADAPTER = "internal.adapter";
 
@@ -216,7 +222,7 @@ class ArchitectureTests {
 			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
 			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
 			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",
-			"Succession#terminate", "TransactionClaims#notRestored", "TransactionFence#acquired",
+			"Succession#terminate", "TableCleanup#run", "TransactionClaims#notRestored", "TransactionFence#acquired",
 			"TransactionFence#fence");
 
 	@ArchTest
@@ -532,9 +538,9 @@ class ArchitectureTests {
 			.layer("annotation")
 			.definedBy(
 					JavaClass.Predicates.resideInAPackage(ROOT + ".annotation").and(DescribedPredicate.not(WEAVING)));
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", REPORT, KEYS, PLACE, SUBMISSION, HTTP,
-				STATE, DATA_SOURCES, GATE, LINE, LISTENER, "core", "leader", "once", "assumption", ADAPTER, BOOT, CHECK,
-				AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES, ASSEMBLED)) {
+		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", CLEANUP, REPORT, KEYS, PLACE, SUBMISSION,
+				HTTP, STATE, DATA_SOURCES, GATE, LINE, LISTENER, "core", "leader", "once", "assumption", ADAPTER, BOOT,
+				CHECK, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES, ASSEMBLED)) {
 			for (String name : names) {
 				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
 			}
@@ -560,9 +566,13 @@ class ArchitectureTests {
 		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", SHARED);
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", SHARED);
+		layers = layers.whereLayer(CLEANUP)
+			.mayOnlyAccessLayers("sql", "fencing")
+			.ignoreDependency(OLD_ROWS, JavaClass.Predicates.resideInAPackage(ROOT + "." + CLEANUP));
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
-				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", STATE, DATA_SOURCES, "root", "fencing", SHARED);
+				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", CLEANUP, STATE, DATA_SOURCES, "root", "fencing",
+						SHARED);
 		}
 		// No backend: its library may be absent at run time
 		layers = layers.whereLayer("core")
@@ -615,7 +625,7 @@ class ArchitectureTests {
 				below.addAll(List.of("sql", DATA_SOURCES));
 			}
 			if (entrance.equals("r2dbc")) {
-				below.addAll(List.of("sql", STATE));
+				below.addAll(List.of("sql", CLEANUP, STATE));
 			}
 			layers = layers.whereLayer(entrance).mayOnlyAccessLayers(below.toArray(String[]::new));
 		}
@@ -644,7 +654,8 @@ class ArchitectureTests {
 
 			@Override
 			public SliceIdentifier getIdentifierOf(JavaClass type) {
-				return SliceIdentifier.of(WEAVING.test(type) ? "weaving" : type.getPackageName());
+				return SliceIdentifier
+					.of(WEAVING.test(type) ? "weaving" : OLD_ROWS.test(type) ? "old rows" : type.getPackageName());
 			}
 
 			@Override

@@ -14,13 +14,10 @@ import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.base.jdbc.OwnPool;
 import org.lockspring.internal.base.jdbc.Routing;
 import org.lockspring.sql.LockTables;
-import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
 
 import org.springframework.dao.DataAccessException;
@@ -36,8 +33,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * all other clients see its result, and no rollback of the caller undoes it.
  */
 final class AutoCommitDataSource extends DelegatingDataSource {
-
-	private static final Log logger = LogFactory.getLog(AutoCommitDataSource.class);
 
 	private static final long MAX_PAUSE = Duration.ofMillis(20).toNanos();
 
@@ -95,22 +90,15 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 		return call(statements, (ex) -> LockFailure.isConcurrent(ex) && !(ex instanceof RowBlockedException));
 	}
 
-	/**
-	 * Delete old rows. If the database does not answer, they remain until the next time.
-	 */
-	void deleteOld(OldRows rows, Map<String, ?> parameters) {
-		try {
-			call((session) -> {
-				rows.delete(session, parameters);
-				return true;
-			});
-		}
-		catch (DataAccessException ex) {
-			logger.debug("Old rows of the lock tables cannot be deleted yet", ex);
-		}
+	/** Return whether periodic work must not connect. */
+	boolean isStopped() {
+		return getTargetDataSource() instanceof OwnPool pool && pool.isStopped();
 	}
 
-	private <T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
+	/**
+	 * As {@link #call(Function)}, but repeats the statements only after some failures.
+	 */
+	<T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
 		return (obtainTargetDataSource() instanceof OwnPool pool) ? pool.serve(() -> connect(statements, repeatable))
 				: connect(statements, repeatable);
 	}

@@ -19,6 +19,7 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.internal.base.jdbc.Routing;
 import org.lockspring.internal.base.jdbc.TerminationSettings;
 import org.lockspring.internal.base.report.Reporter;
@@ -32,7 +33,6 @@ import org.lockspring.internal.transaction.OpenClaim;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
-import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlTrait;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -82,7 +82,7 @@ public final class JdbcFencingGuard
 
 	private final LockTables tables;
 
-	private final OldRows oldRows;
+	private final TableCleanup oldRows;
 
 	private final AutoCommitDataSource autoCommit;
 
@@ -154,10 +154,10 @@ public final class JdbcFencingGuard
 				? Objects.requireNonNull(proxy.getTargetDataSource()) : dataSource;
 		this.namespace = namespace;
 		this.tables = tables;
-		this.oldRows = OldRows.ofFence();
+		this.oldRows = TableCleanup.ofFence(tables);
 		this.autoCommit = new AutoCommitDataSource(this.dataSource, claimTimeout, tables);
-		this.housekeeping = new Housekeeping(
-				() -> this.autoCommit.deleteOld(this.oldRows, Map.of("seconds", retention.toSeconds())));
+		this.housekeeping = new Housekeeping(() -> this.oldRows
+			.run(() -> new CleanupSession(this.autoCommit).target(Map.of("seconds", retention.toSeconds()))));
 		this.reporter = new Reporter();
 		this.claims = new JdbcClaims(this.dataSource, tables, claimTimeout, this.autoCommit, this.reporter);
 		this.sent = false;

@@ -241,7 +241,12 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return table("The lock holders cannot be read").findAll(prefix, limit);
+		return new HeldEntries(table(HeldEntries.FAILURE)).findAll(prefix, limit);
+	}
+
+	@Override
+	public @Nullable StoredLock find(String name) {
+		return new HeldEntries(table(HeldEntries.FAILURE)).find(name);
 	}
 
 	@Override
@@ -281,7 +286,7 @@ public final class JdbcLockBackend implements LockBackend, AutoCloseable, BeanFa
 	public List<Assumption> assumptions(LockMode mode) {
 		Supplier<AutoCommitDataSource> database = () -> {
 			LockTable table = table("The settings of the lock database cannot be read");
-			Assert.state(!table.isStopped(), "The application is stopped");
+			Assert.state(!table.database().isStopped(), "The application is stopped");
 			return table.database();
 		};
 		List<Assumption> all = new ArrayList<>(List.of(Assumption.ofApplication(mode)));

@@ -24,6 +24,7 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.internal.base.jdbc.RunDatabase;
 import org.lockspring.internal.base.transaction.OwnCallback;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
@@ -31,7 +32,6 @@ import org.lockspring.internal.base.work.DeniableWork;
 import org.lockspring.jdbc.NotLockedException.Kind;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
-import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -60,7 +60,7 @@ public final class JdbcRunStore extends RunDatabase.Source implements RunStore, 
 
 	private final DeclaredTransactions transactions;
 
-	private final OldRows oldRows = RunTable.oldRows();
+	private final TableCleanup oldRows;
 
 	/** The table in the transactions of the application. */
 	private final SingletonSupplier<RunTable> table;
@@ -115,6 +115,7 @@ public final class JdbcRunStore extends RunDatabase.Source implements RunStore, 
 		this.table = SingletonSupplier
 			.of(() -> new RunTable(new JdbcSession(dataSource, JdbcSession.database(dataSource, tables), timeout)));
 		this.autoCommit = new AutoCommitDataSource(dataSource, timeout, tables);
+		this.oldRows = RunTable.cleanup(tables);
 		this.housekeeping = new Housekeeping(() -> deleteOld(retention));
 		this.outcomes = new RunOutcomes(dataSource, this.autoCommit, this.housekeeping::execute,
 				this.transactions::returnConnections);
@@ -260,7 +261,7 @@ public final class JdbcRunStore extends RunDatabase.Source implements RunStore, 
 	}
 
 	private void deleteOld(Duration retention) {
-		RunTable.deleteOld(this.autoCommit, this.oldRows, now().minus(retention));
+		RunTable.deleteOld(this.autoCommit, this.oldRows, () -> now().minus(retention));
 	}
 
 	Housekeeping housekeeping() {

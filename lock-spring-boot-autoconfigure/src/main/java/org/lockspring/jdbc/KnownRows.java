@@ -11,9 +11,9 @@ import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.internal.base.name.RecentNames;
 import org.lockspring.sql.LockTables;
-import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlTrait;
 
@@ -39,7 +39,7 @@ final class KnownRows {
 
 	private final RecentNames recent = new RecentNames();
 
-	private final OldRows oldRows = LockTable.oldRows();
+	private final TableCleanup oldRows;
 
 	private final AutoCommitDataSource shared;
 
@@ -55,6 +55,7 @@ final class KnownRows {
 	 */
 	@SuppressWarnings("ReferenceEquality") // a pool of our own is another object
 	KnownRows(DataSource dataSource, DataSource own, LockTables tables) {
+		this.oldRows = LockTable.cleanup(tables);
 		this.shared = new AutoCommitDataSource(dataSource, TIMEOUT, tables);
 		this.second = (own != dataSource || own instanceof AbstractDriverBasedDataSource)
 				? new AutoCommitDataSource(own, TIMEOUT, tables) : null;

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -19,9 +20,9 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
-import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.jdbc.OwnPool;
+import org.lockspring.internal.base.cleanup.RowFilter;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.internal.base.jdbc.Routing;
 import org.lockspring.internal.base.name.RecentNames;
 import org.lockspring.internal.base.report.Report;
@@ -31,7 +32,6 @@ import org.lockspring.jdbc.EntryRow.Answer;
 import org.lockspring.jdbc.EntryRow.Written;
 import org.lockspring.jdbc.ReaderRows.Progress;
 import org.lockspring.sql.LockTables;
-import org.lockspring.sql.OldRows;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlText;
@@ -44,10 +44,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
  * at {@code expires_at}. The row of a released lock remains and keeps its token.
  */
 final class LockTable {
-
-	// The names are in the order of the primary key
-	private static final String FIND_ALL = "SELECT name, owner, token, expires_at - {now} FROM lock_entry "
-			+ "WHERE name >= :first AND name < :end AND expires_at > {now} ORDER BY name {limit}";
 
 	private final DataSource target;
 
@@ -62,7 +58,7 @@ final class LockTable {
 
 	private final OwnerColumn owners = new OwnerColumn("lock_entry");
 
-	private final OldRows oldRows = oldRows();
+	private final TableCleanup oldRows;
 
 	private final BlockedRequests blocked;
 
@@ -91,6 +87,7 @@ final class LockTable {
 		this.target = target;
 		this.reporter = reporter;
 		this.database = new AutoCommitDataSource(connections, timeout, tables);
+		this.oldRows = cleanup(tables);
 		this.direct = new EntryPath(this.database, "");
 		this.paths = Routing.isPossible(target) ? new EntryPaths(target, this.direct, timeout) : null;
 		this.blocked = new BlockedRequests(timeout);
@@ -228,16 +225,6 @@ final class LockTable {
 				(sql) -> limitWait(session, sql));
 	}
 
-	List<StoredLock> findAll(String prefix, int limit) {
-		Map<String, Object> range = SqlKey.range(prefix);
-		range.put("rows", Math.max(1, limit));
-		return call("The lock holders cannot be read", (session) -> session.query(FIND_ALL, range)).stream()
-			.limit(limit)
-			.map((row) -> new StoredLock(row.text(0), row.text(1), row.number(2),
-					Duration.ofNanos(row.number(3) * 1000)))
-			.toList();
-	}
-
 	private CompletionStage<Ownership> updateRow(LockAttempt attempt, String operation,
 			Function<EntryRow, Ownership> statements) {
 		EntryPath path = pathOf(attempt);
@@ -302,25 +289,22 @@ final class LockTable {
 			.update(limitWait(session, EntryRow.RAISE), Map.of("name", new SqlKey(name), "token", token)));
 	}
 
-	/** Return the rows of locks that were neither acquired nor held for a time. */
-	static OldRows oldRows() {
-		// The token is the time of the acquisition
-		return new OldRows("lock_entry", List.of("name"), "expires_at < {now} - {micros} AND token < {now} - {micros}");
+	/** Return a cleanup of the locks that were neither acquired nor held for a time. */
+	static TableCleanup cleanup(LockTables tables) {
+		// The token is the time of the acquisition. It comes first, because it rules out
+		// most rows
+		return new TableCleanup(
+				new RowFilter("lock_entry", List.of("name"),
+						"token < {now} - {micros} AND expires_at < {now} - {micros}"),
+				"(name, owner, token, expires_at) VALUES (:name, '-', 0, 0)", tables);
 	}
 
-	static void deleteOld(AutoCommitDataSource database, OldRows rows, Duration retention) {
-		database.deleteOld(rows, Map.of("micros", retention.toNanos() / 1000));
+	static void deleteOld(AutoCommitDataSource database, TableCleanup rows, Duration retention) {
+		rows.run(() -> new CleanupSession(database).target(Map.of("micros", TimeUnit.MICROSECONDS.convert(retention))));
 	}
 
 	void deleteOld(Duration retention) {
-		if (!isStopped()) {
-			deleteOld(this.database, this.oldRows, retention);
-		}
-	}
-
-	/** Return whether periodic work must not connect. */
-	boolean isStopped() {
-		return this.database.getTargetDataSource() instanceof OwnPool pool && pool.isStopped();
+		deleteOld(this.database, this.oldRows, retention);
 	}
 
 	void require() {
@@ -351,7 +335,7 @@ final class LockTable {
 	 * Run statements.
 	 * @param failure the start of the message if the database does not execute them
 	 */
-	private <T> T call(String failure, Function<JdbcSession, T> statements) {
+	<T> T call(String failure, Function<JdbcSession, T> statements) {
 		try {
 			return tryOnce(this.direct, statements);
 		}

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
@@ -17,9 +18,11 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.internal.base.cleanup.RowFilter;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.internal.base.failure.TransactionConflict;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
-import org.lockspring.sql.OldRows;
+import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
@@ -60,17 +63,18 @@ record RunTable(JdbcSession session) {
 			+ "FROM lock_run WHERE ";
 
 	/** Work can ask for the last run before it, and has added its own already. */
-	private static final String RUNS = SELECT
-			+ "name >= :first AND name < :end AND outcome <> :empty ORDER BY started_at DESC";
+	private static final String RUNS = " AND outcome <> :empty ORDER BY started_at DESC";
 
 	/** All other periods begin with a letter, which follows the digits of a time. */
 	private static final String PERIODS = SELECT
 			+ "name = :name AND period < :before AND outcome <> :empty ORDER BY period DESC {limit}";
 
 	// Only this order is that of the index
-	private static final String LATEST = RUNS + " {limit}";
+	private static final String LATEST = SELECT + "name >= :first AND name < :end" + RUNS + " {limit}";
 
-	private static final String LATEST_OF_NAME = RUNS + ", outcome {limit}";
+	// For a range, PostgreSQL would expect many rows, and search all runs from the newest
+	// on
+	private static final String LATEST_OF_NAME = SELECT + "name = :first" + RUNS + ", outcome {limit}";
 
 	/**
 	 * Add a run in the open transaction, which must {@link #commit} it. Waits for other
@@ -228,16 +232,20 @@ record RunTable(JdbcSession session) {
 	}
 
 	/**
-	 * Return the runs of periods that have ended before a time, and failures before it.
-	 * Work that is done only once has no end.
+	 * Return a cleanup of the periods that have ended before a time, and of failures
+	 * before it. Work that is done only once has no end.
 	 */
-	static OldRows oldRows() {
-		return new OldRows("lock_run", List.of("name", "period"),
-				"(period_end < :time OR (period LIKE '" + FAILED + "%' AND started_at < :time))");
+	static TableCleanup cleanup(LockTables tables) {
+		return new TableCleanup(
+				new RowFilter("lock_run", List.of("name", "period"),
+						"(period_end < :time OR (period LIKE '" + FAILED + "%' AND started_at < :time))"),
+				"(name, period, period_end, outcome, instance, started_at, millis) "
+						+ "VALUES (:name, '-', :time, 'COMMITTED', '-', :time, 0)",
+				tables);
 	}
 
-	static void deleteOld(AutoCommitDataSource database, OldRows rows, Instant time) {
-		database.deleteOld(rows, Map.of("time", MILLIS.format(time)));
+	static void deleteOld(AutoCommitDataSource database, TableCleanup rows, Supplier<Instant> time) {
+		rows.run(() -> new CleanupSession(database).target(Map.of("time", MILLIS.format(time.get()))));
 	}
 
 	private static Map<String, ?> row(LockRun run, String parameter, String value) {

@@ -70,6 +70,10 @@ final class LockCollection {
 	private static final Document FIELDS = new Document("owner", 1).append("token", 1)
 		.append("remaining", call("$subtract", "$expiresAt", "$$NOW"));
 
+	private static final Document ID = new Document("_id", 1);
+
+	private static final int WINDOW = 2000;
+
 	private static final int BAD_VALUE = 2;
 
 	private final MongoDatabase database;
@@ -232,20 +236,31 @@ final class LockCollection {
 		return find(Filters.eq(name), 1).stream().findFirst().orElse(null);
 	}
 
+	/** Reads in windows, because released locks may have left millions of documents. */
 	List<StoredLock> findAll(String prefix, int limit) {
 		// MongoDB compares UTF-8, and no name has room for 64 of these
-		return find(Filters.and(Filters.gte("_id", prefix),
-				Filters.lte("_id", prefix + Character.toString(Character.MAX_CODE_POINT).repeat(64))), limit);
+		String end = prefix + Character.toString(Character.MAX_CODE_POINT).repeat(64);
+		List<StoredLock> held = new ArrayList<>();
+		String first = prefix;
+		while (!first.equals(end) && held.size() < limit) {
+			Document beyond = this.documents.find(between(first, end)).projection(ID).sort(ID).skip(WINDOW).first();
+			String next = (beyond != null) ? beyond.getString("_id") : end;
+			held.addAll(find(between(first, next), limit - held.size()));
+			first = next;
+		}
+		return held;
+	}
+
+	private static Bson between(String first, String end) {
+		return Filters.and(Filters.gte("_id", first), Filters.lt("_id", end));
 	}
 
 	private List<StoredLock> find(Bson names, int limit) {
-		// To MongoDB, zero means no limit
-		return (limit <= 0) ? List.of()
-				: this.documents.find(Filters.and(names, Filters.expr(HELD)))
-					.projection(FIELDS)
-					.limit(limit)
-					.map(LockCollection::stored)
-					.into(new ArrayList<>());
+		return this.documents.find(Filters.and(names, Filters.expr(HELD)))
+			.projection(FIELDS)
+			.limit(limit)
+			.map(LockCollection::stored)
+			.into(new ArrayList<>());
 	}
 
 	private static BsonValue after(Duration ttl) {

@@ -1,9 +1,12 @@
 package org.lockspring.r2dbc;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
@@ -11,6 +14,7 @@ import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.internal.base.thread.Memo;
+import org.lockspring.internal.base.thread.Timeouts;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlText;
@@ -22,7 +26,8 @@ import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver.NoBindM
 import reactor.core.publisher.Mono;
 
 /**
- * Finds the dialect of each connection, since a routing factory has several databases.
+ * Lends connections, and finds the dialect of each, since a routing factory has several
+ * databases.
  */
 final class R2dbcDatabases {
 
@@ -95,6 +100,16 @@ final class R2dbcDatabases {
 			return Mono.error(new UnsupportedOperationException());
 		}
 
+	}
+
+	/** After a timeout, the statements still end before the connection is released. */
+	Mono<Void> withConnection(Duration timeout, Function<Connection, Mono<Void>> statements) {
+		return Mono
+			.usingWhen(Mono.defer(() -> Mono.from(this.connectionFactory.create())).map(TransactionConnection::new),
+					(connection) -> connection.run(() -> statements.apply(connection.get())),
+					(connection) -> connection.end().then(Mono.defer(() -> Mono.from(connection.get().close()))))
+			.timeout(Mono.fromFuture(() -> Timeouts.after(timeout)),
+					Mono.error(() -> new TimeoutException("No response within " + timeout.toMillis() + " ms")));
 	}
 
 }

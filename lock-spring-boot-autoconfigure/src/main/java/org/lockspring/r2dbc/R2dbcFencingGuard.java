@@ -3,8 +3,6 @@ package org.lockspring.r2dbc;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
@@ -18,11 +16,10 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.InnerCommits;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
-import org.lockspring.sql.OldRows;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -49,7 +46,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 
 	private final R2dbcDatabases databases;
 
-	private final OldRows oldRows;
+	private final TableCleanup oldRows;
 
 	/** {@code null} if rows remain forever. */
 	private final @Nullable Housekeeping housekeeping;
@@ -94,7 +91,7 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 		this.namespace = namespace;
 		this.claimTimeout = claimTimeout;
 		this.databases = new R2dbcDatabases(connectionFactory, tables);
-		this.oldRows = OldRows.ofFence();
+		this.oldRows = TableCleanup.ofFence(tables);
 		this.housekeeping = (retention != null) ? new Housekeeping(() -> deleteOldRows(retention)) : null;
 		this.senders = new R2dbcFencingGuard(this);
 	}
@@ -208,15 +205,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 		return this.databases.session(connection);
 	}
 
-	/** After a timeout, the statements still end before the connection is released. */
 	private Mono<Void> withConnection(String resource, Function<Connection, Mono<Void>> statements) {
-		return Mono
-			.usingWhen(Mono.defer(() -> Mono.from(this.connectionFactory.create())).map(TransactionConnection::new),
-					(connection) -> connection.run(() -> statements.apply(connection.get())),
-					(connection) -> connection.end().then(Mono.defer(() -> Mono.from(connection.get().close()))))
-			.timeout(Mono.fromFuture(() -> Timeouts.after(this.claimTimeout)),
-					Mono.error(
-							() -> new TimeoutException("No response within " + this.claimTimeout.toMillis() + " ms")))
+		return this.databases.withConnection(this.claimTimeout, statements)
 			.onErrorMap(Exception.class, (ex) -> translate(resource, ex));
 	}
 
@@ -237,16 +227,8 @@ public final class R2dbcFencingGuard implements FencingGuard, AutoCloseable, Aop
 	}
 
 	private void deleteOldRows(Duration retention) {
-		Connection connection = Objects
-			.requireNonNull(Mono.from(this.connectionFactory.create()).block(this.claimTimeout));
-		try {
-			this.oldRows.delete(session(connection).blocking(this.claimTimeout),
-					Map.of("seconds", retention.toSeconds()));
-		}
-		finally {
-			// Unlike block, this is not cancelled by an interrupt
-			Mono.from(connection.close()).onErrorComplete().subscribe();
-		}
+		this.oldRows.run(() -> new CleanupSession(this.databases, this.claimTimeout)
+			.target(Map.of("seconds", retention.toSeconds())));
 	}
 
 	@Nullable Housekeeping housekeeping() {

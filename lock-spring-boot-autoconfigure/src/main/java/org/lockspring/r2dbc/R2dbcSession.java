@@ -163,27 +163,6 @@ record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFact
 				() -> this.connection.isAutoCommit() ? Mono.empty() : Mono.from(this.connection.commitTransaction()));
 	}
 
-	/** Return a session in which each statement commits, for a thread that may block. */
-	SqlSession blocking(Duration timeout) {
-		return new SqlSession() {
-
-			@Override
-			public List<SqlRow> query(String sql, Map<String, ?> parameters) {
-				return await(R2dbcSession.this.query(sql, parameters));
-			}
-
-			@Override
-			public int update(String sql, Map<String, ?> parameters) {
-				return await(R2dbcSession.this.update(sql, parameters)).intValue();
-			}
-
-			private <T> T await(Mono<T> statement) {
-				return Objects.requireNonNull(statement.delayUntil((result) -> commit()).block(timeout));
-			}
-
-		};
-	}
-
 	/** An event loop cannot wait for the answer to a dialect's question. */
 	private static final class Unasked implements SqlSession {
 

@@ -24,6 +24,9 @@ public final class Housekeeping implements AutoCloseable {
 
 	private final LibraryThreads scheduler = LibraryThreads.atMost(1, "lock-jdbc-cleanup");
 
+	/** A cleanup can take minutes, for which other tasks must not wait. */
+	private final LibraryThreads others = LibraryThreads.atMost(1, "lock-jdbc-cleanup");
+
 	private final AtomicBoolean begun = new AtomicBoolean();
 
 	/**
@@ -64,17 +67,19 @@ public final class Housekeeping implements AutoCloseable {
 	}
 
 	/**
-	 * Run something else on the thread of the cleanup, unless it has ended.
+	 * Run something else in the background, one task at a time, unless this object is
+	 * closed.
 	 * @param task the task
 	 */
 	public void execute(Runnable task) {
-		this.scheduler.execute(task);
+		this.others.execute(task);
 	}
 
 	/** Stop the schedule. Waits up to 1 s for a cleanup that is running. */
 	@Override
 	public void close() {
 		this.scheduler.abort();
+		this.others.abort();
 	}
 
 }

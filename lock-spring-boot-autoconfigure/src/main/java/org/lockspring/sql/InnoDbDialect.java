@@ -16,6 +16,12 @@ abstract class InnoDbDialect extends SqlDialect {
 
 	private static final int LOCK_WAIT_TIMEOUT = 1205;
 
+	// The limit keeps the optimizer from merging the derived table, and so from waiting
+	private static final String DELETE_UNLOCKED = """
+			DELETE {table} FROM (SELECT {key} FROM {table} FORCE INDEX (PRIMARY)
+				WHERE ({key}) IN {keys} {limit} FOR UPDATE SKIP LOCKED) AS unlocked
+			STRAIGHT_JOIN {table} FORCE INDEX (PRIMARY) USING ({key}) WHERE {old}""";
+
 	@Override
 	public String text(SqlText text) {
 		return switch (text) {
@@ -44,6 +50,7 @@ abstract class InnoDbDialect extends SqlDialect {
 					+ "FROM lock_run FORCE INDEX (PRIMARY) WHERE name = :name AND period > :first AND period < :before "
 					+ "AND outcome <> :empty ORDER BY period DESC {limit} LOCK IN SHARE MODE";
 			case FENCE_TRY_LOCK -> "{fence_select_newest} SKIP LOCKED";
+			case DELETE_UNLOCKED -> DELETE_UNLOCKED;
 			case FENCE_CLAIM -> "{fence_update}";
 			case FALLS_BACK_TO_AUTO_COMMIT -> "SELECT 1 FROM DUAL WHERE @@autocommit";
 			default -> super.text(text);

@@ -57,6 +57,7 @@ final class MySqlDialect extends InnoDbDialect {
 	public String text(SqlText text) {
 		return switch (text) {
 			case ENTRY_RELEASE_ALL -> (this.lookalike || !this.noWait.equals(" NOWAIT")) ? "" : RELEASE_ALL;
+			case DELETE_UNLOCKED -> this.lookalike ? "" : super.text(text);
 			case FENCE_LOCK -> "{fence_insert}";
 			// Only a query can limit its own wait, and it would lock the gap of a new key
 			case WAIT_LIMIT -> "SELECT @@innodb_lock_wait_timeout, CEILING({millis} / 1000) FROM DUAL "

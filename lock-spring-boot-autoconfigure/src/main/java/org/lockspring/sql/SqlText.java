@@ -210,7 +210,15 @@ public enum SqlText {
 	 * {@link SqlError#BLOCKED} instead of waiting for another insert. Necessary with
 	 * {@link #FENCE_TRY_LOCK} if {@code READ UNCOMMITTED} hides uncommitted rows.
 	 */
-	FENCE_TRY_INSERT("");
+	FENCE_TRY_INSERT(""),
+
+	/**
+	 * Deletes up to <code>{rows}</code> rows of <code>{table}</code>: those whose primary
+	 * key <code>{key}</code> is in the list <code>{keys}</code>, and that fulfill
+	 * <code>{old}</code>. It must skip locked rows instead of waiting, and lock no other
+	 * rows. Optional: without it, each old row costs a statement.
+	 */
+	DELETE_UNLOCKED("");
 
 	private final String standard;
 

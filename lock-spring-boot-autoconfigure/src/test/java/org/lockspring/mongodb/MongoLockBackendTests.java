@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 
 import com.mongodb.ConnectionString;
 import com.mongodb.MongoClientSettings;
@@ -36,6 +37,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.backend.StoredLock;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.FreePorts;
@@ -77,6 +79,20 @@ class MongoLockBackendTests {
 		assertThat(Entries.acquire(this.backend, attempt("$owner"))).isInstanceOfSatisfying(Acquisition.Busy.class,
 				(busy) -> assertThat(busy.owner()).isEqualTo("$first"));
 		assertThat(release(first)).isEqualTo(Ownership.HELD);
+	}
+
+	@Test
+	void listReadsReleasedLocksInWindows() {
+		List<String> names = IntStream.range(0, 6500).mapToObj("app:{%04d}"::formatted).toList();
+		documents(this.database).insertMany(names.stream().map((name) -> new Document("_id", name)).toList());
+		List<String> held = IntStream.of(0, 1999, 2000, 2001, 6499).mapToObj(names::get).toList();
+		held.forEach((name) -> Entries.granted(this.backend, attempt(name, LONG)));
+		this.database.getMongoDatabase().runCommand(new Document("profile", 2));
+		assertThat(this.backend.findAll("app:{", 100)).extracting(StoredLock::name).isEqualTo(held);
+		assertThat(this.backend.findAll("app:{", 3)).hasSize(3);
+		assertThat(this.database.getMongoDatabase()
+			.getCollection("system.profile")
+			.distinct("keysExamined", Integer.class)).isNotEmpty().allMatch((keys) -> keys < 2100);
 	}
 
 	@Test
