@@ -3,6 +3,7 @@ package org.lockspring.core;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongSupplier;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -14,7 +15,9 @@ final class SystemScheduler implements LockScheduler {
 
 	private static final Log logger = LogFactory.getLog(SystemScheduler.class);
 
-	private final long start = System.nanoTime();
+	private final LongSupplier nanoTime;
+
+	private final long start;
 
 	/**
 	 * Not bounded: callers that want to release a lock must not queue behind callers that
@@ -25,9 +28,18 @@ final class SystemScheduler implements LockScheduler {
 	/** Bounded, because a slow observer would get a thread for each lease. */
 	private final LibraryThreads observers = LibraryThreads.atMost(1, "lock-observers");
 
+	SystemScheduler() {
+		this(System::nanoTime);
+	}
+
+	SystemScheduler(LongSupplier nanoTime) {
+		this.nanoTime = nanoTime;
+		this.start = nanoTime.getAsLong();
+	}
+
 	@Override
 	public long now() {
-		return System.nanoTime() - this.start;
+		return this.nanoTime.getAsLong() - this.start;
 	}
 
 	@Override

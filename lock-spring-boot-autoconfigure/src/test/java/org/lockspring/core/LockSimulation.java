@@ -32,6 +32,9 @@ final class LockSimulation {
 
 	private final List<SimulatedProcess> processes = new ArrayList<>();
 
+	/** For the origins of the clocks, which must not influence a run. */
+	final SplittableRandom origins;
+
 	final SimulationHistory history;
 
 	final SimulationConditions conditions;
@@ -51,6 +54,7 @@ final class LockSimulation {
 	private LockSimulation(long seed, SimulationHistory history) {
 		this.seed = seed;
 		this.random = new SplittableRandom(seed);
+		this.origins = new SplittableRandom(~seed);
 		this.history = history;
 		this.conditions = new SimulationConditions(this, seed);
 		this.network = new SimulatedNetwork(this);

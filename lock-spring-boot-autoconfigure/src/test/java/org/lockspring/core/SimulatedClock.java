@@ -1,11 +1,16 @@
 package org.lockspring.core;
 
+import java.util.SplittableRandom;
+
 /** The monotonic clock of one process, which may run slower or faster than others. */
 final class SimulatedClock {
 
 	private final LockSimulation simulation;
 
 	private final double rate;
+
+	/** Converts the clock for the engine, as in a real process. */
+	private final SystemScheduler engine;
 
 	private boolean faulty;
 
@@ -20,9 +25,20 @@ final class SimulatedClock {
 		this.faulty = simulation.chance(simulation.conditions.clockFaults);
 		// The validity of a lease allows for one percent
 		this.rate = this.faulty ? 0.7 + 0.2 * simulation.random() : 0.99 + 0.02 * simulation.random();
+		// A process of any age up to 18 years, whose nanoTime often wraps during the run
+		SplittableRandom origins = simulation.origins;
+		long uptime = origins.nextLong(1L << origins.nextInt(20, 60));
+		this.start = (origins.nextBoolean() ? Long.MAX_VALUE - origins.nextLong(simulation.conditions.ttl)
+				: origins.nextLong()) - uptime;
+		this.engine = new SystemScheduler(this::nanoTime);
+		this.start += uptime;
 	}
 
 	long now() {
+		return this.engine.now();
+	}
+
+	private long nanoTime() {
 		return this.start + (long) (Math.max(0, this.simulation.now() - this.since) * this.rate);
 	}
 
@@ -33,7 +49,7 @@ final class SimulatedClock {
 
 	/** Show the same time for a while, as if a virtual machine is suspended. */
 	void standStill(long duration) {
-		this.start = now();
+		this.start = nanoTime();
 		this.since = this.simulation.now() + duration;
 		this.faulty = true;
 	}

@@ -31,7 +31,8 @@ public class VirtualTime implements LockScheduler {
 	private long count;
 
 	public MemoryLockBackend store() {
-		return MemoryStores.on(this::now);
+		// The store reads nanoTime itself, which wraps here after a second
+		return MemoryStores.on(() -> Long.MAX_VALUE - Duration.ofSeconds(1).toNanos() + now());
 	}
 
 	public LockTemplate template(LockBackend backend, LockSettings settings) {

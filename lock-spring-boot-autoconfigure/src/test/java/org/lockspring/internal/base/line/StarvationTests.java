@@ -45,7 +45,7 @@ class StarvationTests {
 						Node busy = world.node(1, hold);
 						IntStream.range(0, threads).forEach((thread) -> busy.enter());
 					}
-					world.runUntil(world.random.nextLong(2 * SECOND), () -> false);
+					world.runUntil(world.now + world.random.nextLong(2 * SECOND), () -> false);
 					// Like a reader in a database, it needs the lock to stay free for a
 					// while
 					Node waiter = world.node(3, hold);
@@ -62,7 +62,7 @@ class StarvationTests {
 		World world = new World(0, MILLI / 5);
 		Node alone = world.node(1, 50 * MILLI);
 		alone.enter();
-		world.runUntil(100 * SECOND, () -> false);
+		world.runUntil(world.now + 100 * SECOND, () -> false);
 		assertThat(alone.grants).isBetween(1900, 1960);
 	}
 
@@ -79,7 +79,7 @@ class StarvationTests {
 		World world = new World(0, SECOND);
 		world.overloaded = true;
 		world.node(1, MILLI).enter();
-		world.runUntil(120 * SECOND, () -> false);
+		world.runUntil(world.now + 120 * SECOND, () -> false);
 		// An acquisition, the withdrawal of the previous one, and one repeated withdrawal
 		assertThat(world.mostPending).isBetween(2, 3);
 	}
@@ -107,6 +107,8 @@ class StarvationTests {
 
 		World(int seed, long roundTrip) {
 			this.random = new Random(seed);
+			// Any uptime up to 18 years
+			this.now = new Random(~seed).nextLong(1L << 59) >> Math.floorMod(seed, 40);
 			this.roundTrip = roundTrip;
 		}
 
@@ -157,7 +159,7 @@ class StarvationTests {
 		}
 
 		void enter() {
-			on(new Event.Enter(new TestCaller(this.world.count++)));
+			on(new Event.Enter(new TestCaller(this.world.count++, this.world.now)));
 		}
 
 		List<Effect> on(Event event) {
@@ -232,7 +234,7 @@ class StarvationTests {
 
 	}
 
-	private record TestCaller(long number) implements Caller {
+	private record TestCaller(long number, long start) implements Caller {
 
 		private static final LockRequest REQUEST = LockRequest.of("k")
 			.withTtl(Duration.ofHours(1))
@@ -246,7 +248,7 @@ class StarvationTests {
 
 		@Override
 		public long deadline() {
-			return Duration.ofHours(24).toNanos();
+			return this.start + Duration.ofHours(24).toNanos();
 		}
 
 	}
