@@ -110,7 +110,7 @@ final class PostgreSqlDialect extends SqlDialect {
 			case FENCE_LOCK -> LOCK_FENCE;
 			case FENCE_TRY_LOCK -> "{fence_select_newest} SKIP LOCKED";
 			case DELETE_UNLOCKED -> "DELETE FROM {table} WHERE {old} AND ({key}) IN "
-					+ "(SELECT {key} FROM {table} WHERE ({key}) IN {keys} FOR UPDATE SKIP LOCKED)";
+					+ "(SELECT {key} FROM {table} WHERE ({key}) IN {keys} AND {old} FOR UPDATE SKIP LOCKED)";
 			case FENCE_TRY_INSERT -> TRY_INSERT_FENCE;
 			case HAS_SNAPSHOT ->
 				"SELECT 1 WHERE current_setting('transaction_isolation') IN ('repeatable read', 'serializable')";

@@ -17,10 +17,13 @@ import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
+import org.lockspring.testing.LongTtl;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.util.ReflectionTestUtils;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** The tables that have a cleanup, with rows that are past their retention or not. */
 enum CleanedTable {
@@ -97,6 +100,19 @@ enum CleanedTable {
 				yield store;
 			}
 		});
+	}
+
+	/** Check the statements of all cleanups on a few rows. */
+	static void assertCleanups(DataSource database, JdbcTemplate observer) {
+		for (CleanedTable table : values()) {
+			table.insert(observer,
+					Stream.of(table.row("shop:{a}", true), table.row("shop:{b}", false), table.row("shop:{é}", true)));
+			table.cleanup(database, LockTables.DEFAULT, LongTtl.VALUE).clean();
+			assertThat(table.names(observer, "old")).as(table.table).isEmpty();
+			assertThat(observer.update("DELETE FROM %s WHERE %s LIKE 'shop:%%'".formatted(table.table, table.key)))
+				.as("the kept row and the used one")
+				.isEqualTo(2);
+		}
 	}
 
 	/** Closing ends the schedule, whose random pass would disturb those of a test. */

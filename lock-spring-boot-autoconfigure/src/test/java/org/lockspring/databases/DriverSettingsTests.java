@@ -129,6 +129,7 @@ class DriverSettingsTests {
 				overtake(plain, terminating);
 				overtake(terminating, plain);
 				assertThat(plain.balance(1)).isEqualTo(25);
+				CleanedTable.assertCleanups(plain.dataSource(), this.observer);
 			}
 		}
 

@@ -54,6 +54,11 @@ abstract class ShortContract extends DatabaseFixture {
 	}
 
 	@Test
+	void oldRowsAreDeleted() {
+		CleanedTable.assertCleanups(this.fenced.dataSource(), this.observer);
+	}
+
+	@Test
 	void backendHasOneHolderAfterATakeover() {
 		try (JdbcLockBackend backend = backend()) {
 			String name = newKey();
