@@ -93,6 +93,7 @@ public final class Benchmarks {
 		workloads.addAll(StorePairs.all());
 		workloads.addAll(List.of(DatabaseLocks.values()));
 		workloads.add(new WholeJob());
+		workloads.addAll(List.of(OldKeys.values()));
 		workloads.add(new Renewal());
 		workloads.add(new Aspect());
 		workloads.add(new Submissions());

@@ -21,9 +21,9 @@ enum DatabaseLocks implements Workload {
 	MONGODB_STANDALONE("MongoDB, a standalone server");
 
 	/** MySQL's defaults, which the servers of the tests override for speed. */
-	private static final List<String> DURABLE = List.of("--innodb-flush-method=O_DIRECT",
-			"--innodb-flush-log-at-trx-commit=1", "--innodb-doublewrite=ON", "--log-bin=binlog",
-			"--innodb-redo-log-capacity=100M", "--innodb-buffer-pool-size=128M");
+	static final List<String> DURABLE = List.of("--innodb-flush-method=O_DIRECT", "--innodb-flush-log-at-trx-commit=1",
+			"--innodb-doublewrite=ON", "--log-bin=binlog", "--innodb-redo-log-capacity=100M",
+			"--innodb-buffer-pool-size=128M");
 
 	private final String server;
 

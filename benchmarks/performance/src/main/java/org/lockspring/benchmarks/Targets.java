@@ -33,6 +33,7 @@ final class Targets {
 		targets.otherStores();
 		targets.databases();
 		targets.wholeJob();
+		List.of(OldKeys.values()).forEach((server) -> targets.oldKeys(server.id()));
 		targets.costs();
 		targets.startUp(LockMode.EFFICIENCY.name());
 		targets.startUp(LockMode.CORRECTNESS.name());
@@ -140,6 +141,15 @@ final class Targets {
 						.flatMap(
 								(rounds) -> results.find(WholeJob.ID, other.title(), scenario).map(rounds::dividedBy)));
 		}
+	}
+
+	private void oldKeys(String id) {
+		atMost(id, "ten times the rows", 15, " x the time",
+				(results) -> divide(results.median(id, OldKeys.LARGE, OldKeys.TIME),
+						results.median(id, OldKeys.SMALL, OldKeys.TIME)));
+		atLeast(id, OldKeys.RATE, 100, " rows/s", (results) -> results.median(id, OldKeys.LARGE, OldKeys.RATE));
+		atLeast(id, OldKeys.KEPT, 0.8, " of its throughput",
+				(results) -> results.median(id, OldKeys.LARGE, OldKeys.KEPT));
 	}
 
 	private void costs() {
