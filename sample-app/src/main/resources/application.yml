@@ -17,6 +17,9 @@ lock:
     jdbc:
       # The next holder ends the open transaction of a stalled one. For PostgreSQL, MySQL and MariaDB.
       terminate-stale-transactions: true
+  redis:
+    # How long each CORRECTNESS key leaves a counter in Redis. The default is a week.
+    fence-retention: 1h
 
 ledger:
   # When the interest is computed, by one instance per tick.

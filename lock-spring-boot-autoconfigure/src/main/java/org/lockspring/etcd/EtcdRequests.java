@@ -44,6 +44,9 @@ final class EtcdRequests {
 	private static final Pattern REFUSED = Pattern.compile("permission denied|authentication failed|"
 			+ "authentication is not enabled|user name is empty|user name not found");
 
+	private static final String FULL = "Each lock adds to etcd's history. Run 'etcdctl compact' with the current revision, "
+			+ "'etcdctl defrag --cluster' and 'etcdctl alarm disarm', and start etcd with --auto-compaction-retention=1h";
+
 	/** An answer of 4 MB is too large for the client. */
 	private static final int MAX_ANSWER = 2000;
 
@@ -78,11 +81,12 @@ final class EtcdRequests {
 		String reason = (cause instanceof TimeoutException) ? "no response in time (lock.etcd.timeout)"
 				: String.valueOf(cause.getMessage());
 		boolean refused = isRefusal(ex);
-		return new LockUnavailableException("%s: the request to etcd at %s for key '%s' failed: %s. %s".formatted(
-				problem, this.endpoints, key, reason,
-				refused ? "Set lock.etcd.user and lock.etcd.password to a user with readwrite permission on the "
-						+ "prefix that is lock.namespace, or remove them if etcd has no users"
-						: "Check lock.etcd.* and the servers"),
+		return new LockUnavailableException(
+				"%s: the request to etcd at %s for key '%s' failed: %s. %s"
+					.formatted(problem, this.endpoints, key, reason, refused
+							? "Set lock.etcd.user and lock.etcd.password to a user with readwrite permission on the "
+									+ "prefix that is lock.namespace, or remove them if etcd has no users"
+							: reason.contains("database space exceeded") ? FULL : "Check lock.etcd.* and the servers"),
 				ex, !refused);
 	}
 

@@ -50,6 +50,8 @@ final class RedisAssumptions {
 
 	private final KeylessCommands keyless;
 
+	private final Duration fenceRetention;
+
 	private final Reporter reporter = new Reporter();
 
 	/** The server's time at the previous check, in milliseconds. */
@@ -61,9 +63,10 @@ final class RedisAssumptions {
 	/** The latest time that the server's clock has reached before it stepped back. */
 	private long latest;
 
-	RedisAssumptions(RedisConnectionFactory connectionFactory, KeylessCommands keyless) {
+	RedisAssumptions(RedisConnectionFactory connectionFactory, KeylessCommands keyless, Duration fenceRetention) {
 		this.connectionFactory = connectionFactory;
 		this.keyless = keyless;
+		this.fenceRetention = fenceRetention;
 	}
 
 	Reporter reporter() {
@@ -80,6 +83,7 @@ final class RedisAssumptions {
 			assumptions.add(noRestart(info, mode));
 		}
 		else {
+			RedisMemory.check(info.settings(), this.fenceRetention, this.reporter);
 			Assumption clock = clock();
 			assumptions.add(durableCounters(info).orElse(clock));
 			assumptions.add(clock);

@@ -49,6 +49,8 @@ enum RedisFailure {
 
 	READ_ONLY("READONLY You can't write", null),
 
+	FULL("OOM command not allowed", null),
+
 	CROSS_SLOT("CROSSSLOT|(?:same|different) (?:hash)?slot", null),
 
 	/** The server answered with any error, and therefore did not change anything. */
@@ -89,6 +91,10 @@ enum RedisFailure {
 
 	/** Return what to do about a temporary failure. Only Jedis has socket timeouts. */
 	static String advice(Throwable ex) {
+		if (FULL.isIn(ex)) {
+			return "Free memory, or raise maxmemory. Each CORRECTNESS key leaves a counter for "
+					+ "lock.redis.fence-retention, which can be as short as 1h";
+		}
 		return "Check spring.data.redis.* and the server" + ((NestedExceptionUtils
 			.getMostSpecificCause(ex) instanceof SocketTimeoutException)
 					? ". If it is up, set spring.data.redis.jedis.pool.max-idle=2, because each silent connection can cost a request"

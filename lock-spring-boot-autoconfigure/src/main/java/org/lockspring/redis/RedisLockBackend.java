@@ -84,7 +84,7 @@ public final class RedisLockBackend
 		this.connectionFactory = connectionFactory;
 		this.commands = LockCommands.create(connectionFactory);
 		KeylessCommands keyless = new KeylessCommands(connectionFactory);
-		this.assumptions = new RedisAssumptions(connectionFactory, keyless);
+		this.assumptions = new RedisAssumptions(connectionFactory, keyless, fenceRetention);
 		this.fenceRetention = Long.toString(fenceRetention.toMillis());
 		this.channels = new ReleaseChannels(connectionFactory, keyless, address, linger);
 		boolean clustered = (connectionFactory instanceof LettuceConnectionFactory lettuce && lettuce.isClusterAware())

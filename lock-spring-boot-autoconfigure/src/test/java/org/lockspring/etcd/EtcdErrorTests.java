@@ -56,6 +56,17 @@ class EtcdErrorTests {
 	}
 
 	@Test
+	void fullQuotaNamesItsRemedy() {
+		try (EtcdServer full = EtcdServer.start("--quota-backend-bytes=1");
+				EtcdProcess process = new EtcdProcess(Duration.ofSeconds(30), full.endpoint())) {
+			assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> process.template.acquire("k"))
+				.withMessageContainingAll("space exceeded", "etcdctl compact", "defrag", "alarm disarm",
+						"--auto-compaction-retention")
+				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue());
+		}
+	}
+
+	@Test
 	void ttlBelowASecondIsRoundedUpAndReportedOnce(CapturedOutput output) {
 		try (EtcdProcess process = new EtcdProcess(Duration.ofSeconds(5), this.server.endpoint())) {
 			for (int i = 0; i < 2; i++) {

@@ -195,7 +195,7 @@ class RedisErrorTests {
 		this.server.command("CONFIG", "SET", "maxmemory", "1");
 		assertThat(Entries.renew(held, Duration.ofSeconds(5))).isEqualTo(Ownership.HELD);
 		assertThat(held.release()).succeedsWithin(Duration.ofSeconds(5)).isEqualTo(Ownership.HELD);
-		failure(mode).isTransient().says("OOM");
+		failure(mode).isTransient().says("OOM", "lock.redis.fence-retention");
 		assertThat(this.server.command("EXISTS", NAME)).isEqualTo(0L);
 	}
 

@@ -1,5 +1,6 @@
 package org.lockspring.redis;
 
+import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
 
@@ -24,7 +25,7 @@ class RedisVersionTests {
 		info.putAll(Map.of("a:1.redis_version", "6.2.0", "b:1.redis_version", "6.0.20", "c:1.redis_version", "10.0.1"));
 		RedisConnectionFactory factory = mock(RedisConnectionFactory.class, RETURNS_DEEP_STUBS);
 		given(factory.getConnection().serverCommands().info()).willReturn(info);
-		RedisAssumptions assumptions = new RedisAssumptions(factory, new KeylessCommands(factory));
+		RedisAssumptions assumptions = new RedisAssumptions(factory, new KeylessCommands(factory), Duration.ofHours(1));
 		assumptions.check(LockMode.EFFICIENCY);
 		assertThat(assumptions.reporter().reports()).extracting(Report::subject).containsExactly("Redis 6.0");
 	}

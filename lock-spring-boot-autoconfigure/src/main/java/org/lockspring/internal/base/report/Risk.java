@@ -40,7 +40,7 @@ public enum Risk {
 
 	// Servers
 	UNMET_ASSUMPTION, UNKNOWN_SERVER(Group.UNPROTECTED), OLD_SERVER, NO_JOURNAL, LONGER_TTL, MISSING_TTL_INDEX,
-	REFUSED_PUB_SUB, DRIVER_SETTING,
+	REFUSED_PUB_SUB, DRIVER_SETTING, REDIS_MEMORY,
 
 	/** What the application itself passes to {@code LockMistakes}. It has no id. */
 	OF_THE_APPLICATION;
