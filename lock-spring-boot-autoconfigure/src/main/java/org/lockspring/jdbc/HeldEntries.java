@@ -60,7 +60,7 @@ record HeldEntries(LockTable table) {
 	private List<SqlRow> walk(KeyWindows windows, int limit) {
 		List<SqlRow> held = new ArrayList<>();
 		while (windows.hasNext() && held.size() < limit) {
-			List<RowFilter.Key> found = windows.next();
+			List<RowFilter.RowKey> found = windows.next();
 			if (!found.isEmpty()) {
 				held.addAll(between(found.get(0).name(), found.get(found.size() - 1).name(), limit));
 			}

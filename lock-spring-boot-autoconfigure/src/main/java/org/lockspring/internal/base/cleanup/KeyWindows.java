@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 
-import org.lockspring.internal.base.cleanup.RowFilter.Key;
+import org.lockspring.internal.base.cleanup.RowFilter.RowKey;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 
@@ -64,11 +64,11 @@ public final class KeyWindows {
 	}
 
 	/** Return the keys of the matching rows in the next window, ordered by name. */
-	public List<Key> next() {
+	public List<RowKey> next() {
 		return (this.step == Step.REST_OF_NAME) ? nextOfName() : nextNames();
 	}
 
-	private List<Key> nextNames() {
+	private List<RowKey> nextNames() {
 		List<SqlRow> groups = read(this.filter.name(), (this.step == Step.FIRST_NAMES) ? " >= :name" : " > :name",
 				this.upperBound);
 		this.step = !isFull(groups) ? Step.END : (this.filter.key().size() > 1) ? Step.REST_OF_NAME : Step.NAMES;
@@ -76,18 +76,18 @@ public final class KeyWindows {
 		this.values.put("after", " ");
 		return groups.stream()
 			.filter(KeyWindows::matches)
-			.map((row) -> new Key(row.text(0), row.text(2)))
+			.map((row) -> new RowKey(row.text(0), row.text(2)))
 			.filter((key) -> this.step != Step.REST_OF_NAME || !key.name().equals(this.name))
 			.toList();
 	}
 
 	/** A window can end among the rows of one name, of which there may be millions. */
-	private List<Key> nextOfName() {
+	private List<RowKey> nextOfName() {
 		String column = this.filter.lastColumn();
 		List<SqlRow> groups = read(column, " = :name AND " + column + " > :after", "");
 		this.step = isFull(groups) ? Step.REST_OF_NAME : Step.NAMES;
 		this.values.put("after", last(groups));
-		return groups.stream().filter(KeyWindows::matches).map((row) -> new Key(this.name, row.text(2))).toList();
+		return groups.stream().filter(KeyWindows::matches).map((row) -> new RowKey(this.name, row.text(2))).toList();
 	}
 
 	private List<SqlRow> read(String column, String comparison, String bound) {

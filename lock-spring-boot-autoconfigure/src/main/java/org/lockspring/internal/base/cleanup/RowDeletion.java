@@ -10,7 +10,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.InnerCommits;
-import org.lockspring.internal.base.cleanup.RowFilter.Key;
+import org.lockspring.internal.base.cleanup.RowFilter.RowKey;
 import org.lockspring.sql.SqlKey;
 
 /**
@@ -30,7 +30,7 @@ final class RowDeletion {
 
 	private final Map<String, Object> values;
 
-	private final List<Key> pending = new ArrayList<>();
+	private final List<RowKey> pending = new ArrayList<>();
 
 	private boolean batches;
 
@@ -46,7 +46,7 @@ final class RowDeletion {
 		this.batches = !target.batch().isEmpty();
 	}
 
-	void add(Key key) {
+	void add(RowKey key) {
 		this.pending.add(key);
 		if (this.pending.size() == BATCH) {
 			flush();
@@ -63,31 +63,31 @@ final class RowDeletion {
 
 	private void flush() {
 		if (this.old.table().equals(RowFilter.OLD_CLAIMS.table())) {
-			List<Key> inner = existing(this.pending.stream().map(RowDeletion::inner).toList());
+			List<RowKey> inner = existing(this.pending.stream().map(RowDeletion::inner).toList());
 			delete(inner);
 			// Without its lock's row, nobody would find a newer one again
-			List<Key> newer = existing(inner);
+			List<RowKey> newer = existing(inner);
 			this.pending.removeIf((key) -> newer.contains(inner(key)));
 		}
 		delete(this.pending);
 		this.pending.clear();
 	}
 
-	private static Key inner(Key key) {
+	private static RowKey inner(RowKey key) {
 		String name = InnerCommits.of(key.name());
-		return new Key(name, name);
+		return new RowKey(name, name);
 	}
 
-	private List<Key> existing(List<Key> keys) {
+	private List<RowKey> existing(List<RowKey> keys) {
 		return keys.isEmpty() ? keys
 				: this.target.session()
 					.query("SELECT resource FROM lock_fence WHERE resource IN " + bind(keys), this.values)
 					.stream()
-					.map((row) -> new Key(row.text(0), row.text(0)))
+					.map((row) -> new RowKey(row.text(0), row.text(0)))
 					.toList();
 	}
 
-	private void delete(List<Key> keys) {
+	private void delete(List<RowKey> keys) {
 		if (this.batches && !keys.isEmpty()) {
 			try {
 				update(this.target.batch()
@@ -103,7 +103,7 @@ final class RowDeletion {
 				this.batches = false;
 			}
 		}
-		for (Key key : keys) {
+		for (RowKey key : keys) {
 			bind(key, 0);
 			update("DELETE FROM %s WHERE %s = :name0%s AND %s".formatted(this.old.table(), this.old.name(),
 					(this.old.key().size() > 1) ? " AND " + this.old.lastColumn() + " = :last0" : "",
@@ -112,7 +112,7 @@ final class RowDeletion {
 	}
 
 	/** Repeats keys in a short batch, because each text of a statement is cached. */
-	private String bind(List<Key> keys) {
+	private String bind(List<RowKey> keys) {
 		StringJoiner list = new StringJoiner(", ", "(", ")");
 		for (int i = 0; i < BATCH; i++) {
 			bind(keys.get(i % keys.size()), i);
@@ -121,7 +121,7 @@ final class RowDeletion {
 		return list.toString();
 	}
 
-	private void bind(Key key, int index) {
+	private void bind(RowKey key, int index) {
 		this.values.put("name" + index, new SqlKey(key.name()));
 		this.values.put("last" + index, key.last());
 	}

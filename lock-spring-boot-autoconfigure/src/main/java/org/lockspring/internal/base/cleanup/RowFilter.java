@@ -24,7 +24,7 @@ public record RowFilter(String table, List<String> key, String condition) {
 	}
 
 	/** The primary key of a row. If it has one column, both values are the same. */
-	public record Key(String name, String last) {
+	public record RowKey(String name, String last) {
 
 	}
 

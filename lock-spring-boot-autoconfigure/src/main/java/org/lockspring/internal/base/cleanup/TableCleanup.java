@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.fencing.InnerCommits;
-import org.lockspring.internal.base.cleanup.RowFilter.Key;
+import org.lockspring.internal.base.cleanup.RowFilter.RowKey;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.core.NestedExceptionUtils;
@@ -122,7 +122,7 @@ public final class TableCleanup {
 				throw new CancellationException();
 			}
 			long start = System.nanoTime();
-			List<Key> found = windows.next();
+			List<RowKey> found = windows.next();
 			if (windows.hasNext()) {
 				LockSupport.parkNanos(Math.min(MAX_PAUSE, PAUSE_FACTOR * (System.nanoTime() - start)));
 				turn.keep(target, windows.passedOver());
