@@ -18,15 +18,6 @@ public final class KeyWindows {
 	/** Fits into the default timeouts even if each row costs a read from the disk. */
 	private static final int SIZE = 2000;
 
-	// All rows that do not match form one group, so the result is small, but still tells
-	// where the window ends. With the upper bound inside, PostgreSQL could underestimate
-	// the range, and sort all of it
-	private static final String WINDOW = """
-			SELECT MAX(walked), COUNT(*), matching FROM (
-				SELECT %1$s AS walked, CASE WHEN %2$s THEN %3$s END AS matching
-				FROM %4$s WHERE %5$s ORDER BY %6$s {limit}) part
-			%7$s GROUP BY matching, CASE WHEN matching IS NOT NULL THEN walked END ORDER BY 1""";
-
 	private final RowFilter filter;
 
 	private final BiFunction<String, Map<String, ?>, List<SqlRow>> database;
@@ -92,9 +83,17 @@ public final class KeyWindows {
 
 	private List<SqlRow> read(String column, String comparison, String bound) {
 		this.values.put("name", new SqlKey(this.name));
-		List<SqlRow> groups = this.database
-			.apply(WINDOW.formatted(column, this.filter.condition(), this.filter.lastColumn(), this.filter.table(),
-					this.filter.name() + comparison, String.join(", ", this.filter.key()), bound), this.values);
+		// All rows that do not match form one group, so the result is small, but still
+		// tells where the window ends. With the upper bound inside, PostgreSQL could
+		// underestimate the range, and sort all of it
+		String window = """
+				SELECT MAX(walked), COUNT(*), matching FROM (
+					SELECT %1$s AS walked, CASE WHEN %2$s THEN %3$s END AS matching
+					FROM %4$s WHERE %5$s ORDER BY %6$s {limit}) part
+				%7$s GROUP BY matching, CASE WHEN matching IS NOT NULL THEN walked END ORDER BY 1""".formatted(column,
+				this.filter.condition(), this.filter.lastColumn(), this.filter.table(), this.filter.name() + comparison,
+				String.join(", ", this.filter.key()), bound);
+		List<SqlRow> groups = this.database.apply(window, this.values);
 		this.passedOver += groups.stream()
 			.filter((group) -> !matches(group))
 			.mapToLong((group) -> group.number(1))
