@@ -20,8 +20,7 @@ record HeldEntries(LockTable table) {
 
 	static final String FAILURE = "The lock holders cannot be read";
 
-	// Unlike the clock or a parameter, a literal time tells the planner how few rows
-	// match
+	// Unlike a parameter, a literal time tells the planner how few rows match
 	private static final RowFilter HELD = new RowFilter("lock_entry", List.of("name"), "expires_at > {start}");
 
 	private static final String FIND = "SELECT name, owner, token, expires_at - {now} FROM lock_entry "

@@ -291,8 +291,7 @@ final class LockTable {
 
 	/** Return a cleanup of the locks that were neither acquired nor held for a time. */
 	static TableCleanup cleanup(LockTables tables) {
-		// The token is the time of the acquisition. It comes first, because it rules out
-		// most rows
+		// The token is the time of the acquisition, and rules out most rows
 		return new TableCleanup(
 				new RowFilter("lock_entry", List.of("name"),
 						"token < {now} - {micros} AND expires_at < {now} - {micros}"),

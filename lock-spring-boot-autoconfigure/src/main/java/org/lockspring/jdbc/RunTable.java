@@ -72,8 +72,7 @@ record RunTable(JdbcSession session) {
 	// Only this order is that of the index
 	private static final String LATEST = SELECT + "name >= :first AND name < :end" + RUNS + " {limit}";
 
-	// For a range, PostgreSQL would expect many rows, and search all runs from the newest
-	// on
+	// For a range, PostgreSQL may expect many rows, and search all runs by their start
 	private static final String LATEST_OF_NAME = SELECT + "name = :first" + RUNS + ", outcome {limit}";
 
 	/**

@@ -67,12 +67,14 @@ class LargeTableTests {
 
 		@Test
 		void lastRunOfAKeyIsNotSearchedAmongAllRuns() {
-			this.observer.execute(
-					"INSERT INTO lock_run SELECT 'shop:{' || md5(i::text) || '}', 'forever', NULL, 'COMMITTED', 'kept', "
-							+ "lpad(i::text, 24, '0'), 1 FROM generate_series(1, 200000) AS i; ANALYZE lock_run");
+			this.observer.execute("INSERT INTO lock_run SELECT 'shop:{' || md5(i::text) || '}', 'forever', NULL, "
+					+ "(ARRAY['COMMITTED', 'FAILED'])[1 + i % 2], 'kept', "
+					+ "lpad(i::text, 24, '0'), 1 FROM generate_series(1, 200000) AS i; ANALYZE lock_run");
 			try (JdbcRunStore store = new JdbcRunStore(this.pool, new DefaultListableBeanFactory(), LongTtl.VALUE,
 					CleanedTable.RETENTION)) {
 				long before = pagesRead();
+				// Other plans need millions of rows to go wrong
+				new JdbcTemplate(this.pool).execute("SET plan_cache_mode = force_generic_plan");
 				IntStream.range(0, 20).forEach((i) -> assertThat(store.latest("shop:{" + i + "}", 1)).isEmpty());
 				assertThat(pagesRead() - before).isBetween(1L, 500L);
 			}
@@ -233,8 +235,8 @@ class LargeTableTests {
 				}
 				return call.proceed();
 			})) {
-				assertSkipsLockedRow(CleanedTable.FENCE,
-						CleanedTable.FENCE.cleanup(proxy, TABLES, Duration.ofSeconds(2)));
+				proxy.setConnectionInitSql(this.engine.setLockTimeout(1));
+				assertSkipsLockedRow(CleanedTable.FENCE, CleanedTable.FENCE.cleanup(proxy, TABLES, LongTtl.VALUE));
 			}
 			assertThat(refused).hasValue(1);
 		}
