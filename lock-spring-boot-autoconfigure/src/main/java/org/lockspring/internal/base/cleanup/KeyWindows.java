@@ -87,7 +87,7 @@ public final class KeyWindows {
 		// tells where the window ends. With the upper bound inside, PostgreSQL could
 		// underestimate the range, and sort all of it
 		String window = """
-				SELECT MAX(walked), COUNT(*), matching FROM (
+				SELECT MAX(walked) AS highest, COUNT(*) AS counted, matching FROM (
 					SELECT %1$s AS walked, CASE WHEN %2$s THEN %3$s END AS matching
 					FROM %4$s WHERE %5$s ORDER BY %6$s {limit}) part
 				%7$s GROUP BY matching, CASE WHEN matching IS NOT NULL THEN walked END ORDER BY 1""".formatted(column,
