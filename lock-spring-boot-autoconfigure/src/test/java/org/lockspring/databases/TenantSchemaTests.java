@@ -3,13 +3,20 @@ package org.lockspring.databases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
+import com.alibaba.druid.pool.DruidDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.internal.base.jdbc.TableLookup;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,24 +27,73 @@ class TenantSchemaTests {
 	@Test
 	@UsesServer("postgresql")
 	void secondTableIsFoundOnPostgreSql() throws SQLException {
-		findsSecondTable(Engine.POSTGRESQL);
+		findsSecondTable(Engine.POSTGRESQL, "prepareThreshold=0");
 	}
 
-	@Test
+	@ParameterizedTest
+	@ValueSource(strings = { "nullCatalogMeansCurrent=false", "nullCatalogMeansCurrent=true",
+			"databaseTerm=SCHEMA&nullDatabaseMeansCurrent=true", "useInformationSchema=false" })
 	@UsesServer("mysql")
-	void secondTableIsFoundOnMySql() throws SQLException {
-		findsSecondTable(Engine.MYSQL);
+	void secondTableIsFoundOnMySql(String settings) throws SQLException {
+		findsSecondTable(Engine.MYSQL, settings);
 	}
 
-	@Test
+	@ParameterizedTest
+	@ValueSource(strings = { "nullCatalogMeansCurrent=false", "nullCatalogMeansCurrent=true", "useCatalogTerm=SCHEMA" })
 	@UsesServer("mariadb")
-	void secondTableIsFoundOnMariaDb() throws SQLException {
-		findsSecondTable(Engine.MARIADB);
+	void secondTableIsFoundOnMariaDb(String settings) throws SQLException {
+		findsSecondTable(Engine.MARIADB, settings);
 	}
 
-	private static void findsSecondTable(Engine engine) throws SQLException {
-		String name = "runs_" + UUID.randomUUID().toString().replace("-", "");
-		try (Connection connection = engine.freshDatabase().getConnection()) {
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer({ "postgresql", "mysql", "mariadb" })
+	void secondTableCountsOnceTheUserCanUseIt(Engine engine) throws SQLException {
+		String name = newName();
+		DriverManagerDataSource database = engine.freshDatabase();
+		Consumer<String> admin = (script) -> Stream.of(script.replace("@", name).split("; ", -1))
+			.forEach(new JdbcTemplate(database)::execute);
+		admin.accept("CREATE USER @_user; CREATE TABLE @ (id INT PRIMARY KEY); GRANT ALL ON @ TO @_user; "
+				+ "CREATE SCHEMA @; CREATE TABLE @.@ (id INT PRIMARY KEY)");
+		try (Connection connection = database.getConnection(name + "_user", "")) {
+			assertThat(TableLookup.isAmbiguous(connection, name, 1)).isFalse();
+			// On PostgreSQL, the user has the right only after an aspect's SET ROLE
+			admin.accept(
+					(engine == Engine.POSTGRESQL)
+							? "ALTER USER @_user NOINHERIT; CREATE ROLE @ ROLE @_user; "
+									+ "GRANT USAGE ON SCHEMA @ TO @; GRANT ALL ON @.@ TO @"
+							: "GRANT ALL ON @.@ TO @_user");
+			assertThat(TableLookup.isAmbiguous(connection, name, 1)).isTrue();
+		}
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	@UsesServer({ "postgresql", "mysql", "mariadb" })
+	void lookupPassesTheDefaultsOfDruidsWall(Engine engine) throws SQLException {
+		String name = newName();
+		DriverManagerDataSource database = engine.freshDatabase();
+		new JdbcTemplate(database).execute("CREATE TABLE " + name + " (id INT PRIMARY KEY)");
+		try (DruidDataSource druid = new DruidDataSource()) {
+			druid.setUrl(database.getUrl());
+			druid.setUsername(database.getUsername());
+			druid.setPassword(database.getPassword());
+			druid.setFilters("wall");
+			try (Connection connection = druid.getConnection()) {
+				assertThat(TableLookup.isAmbiguous(connection, name, 1)).isFalse();
+			}
+		}
+	}
+
+	private static String newName() {
+		return "runs_" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
+	}
+
+	private static void findsSecondTable(Engine engine, String settings) throws SQLException {
+		String name = newName();
+		DriverManagerDataSource database = engine.freshDatabase();
+		database.setUrl(database.getUrl() + (database.getUrl().contains("?") ? "&" : "?") + settings);
+		try (Connection connection = database.getConnection()) {
 			JdbcTemplate jdbc = DatabaseFixture.on(connection);
 			jdbc.execute("CREATE TABLE " + name + " (id INT PRIMARY KEY)");
 			assertThat(TableLookup.isAmbiguous(connection, name, 1)).isFalse();
