@@ -53,6 +53,7 @@
 		<axe-core.version>4.11.0</axe-core.version>
 		<blockhound.version>1.0.16.RELEASE</blockhound.version>
 		<curator.version>5.9.0</curator.version>
+		<datasource-proxy.version>1.11.0</datasource-proxy.version>
 		<druid.version>1.2.28</druid.version>
 		<dynamic-datasource.version>4.5.0</dynamic-datasource.version>
 		<eclipselink.version>5.0.0</eclipselink.version>

@@ -504,6 +504,12 @@
 			<scope>test</scope>
 		</dependency>
 		<dependency>
+			<groupId>net.ttddyy</groupId>
+			<artifactId>datasource-proxy</artifactId>
+			<version>${datasource-proxy.version}</version>
+			<scope>test</scope>
+		</dependency>
+		<dependency>
 			<groupId>com.github.fppt</groupId>
 			<artifactId>jedis-mock</artifactId>
 			<version>${jedis-mock.version}</version>

@@ -4,6 +4,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.DistributedLockBeanPostProcessor;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.annotation.LockDefinitionValidator;
+import org.lockspring.internal.aop.call.AspectSettings;
 import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.election.LeaderCandidacies;
 import org.lockspring.internal.election.LeaderElectionRegistrar;
@@ -43,6 +44,11 @@ public final class LockAnnotationAutoConfiguration implements AopInfrastructureB
 		DistributedLockBeanPostProcessor postProcessor = new DistributedLockBeanPostProcessor(properties.mode());
 		postProcessor.setOrder(properties.order());
 		return postProcessor;
+	}
+
+	@Bean
+	AspectSettings distributedLockAspectSettings(LockProperties properties) {
+		return new AspectSettings(properties.annotation().unwindAspects());
 	}
 
 	@Bean

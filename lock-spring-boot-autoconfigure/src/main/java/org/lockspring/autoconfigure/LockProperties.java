@@ -219,10 +219,27 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * @param selfInvocation What happens at startup if a class calls one of its own
 	 * annotated methods on 'this', so that the method runs without its lock.
 	 * 'lock.on-mistake=fail' turns 'warn' into 'fail'.
+	 * @param unwindAspects Whether aspects also start for a call whose 'once' work is
+	 * done, and an Error ends their around advice if the call is skipped or its work is
+	 * done. Such advice must clean up in 'finally', and cannot loop over tenants.
 	 */
 	public record Annotation(@DefaultValue("proxy") AdviceMode mode,
 			@DefaultValue("" + DistributedLockBeanPostProcessor.DEFAULT_ORDER) int order,
-			@DefaultValue("warn") SelfInvocation selfInvocation) {
+			@DefaultValue("warn") SelfInvocation selfInvocation, boolean unwindAspects) {
+
+		/** Create the settings. */
+		@ConstructorBinding
+		public Annotation {
+		}
+
+		/**
+		 * Create the settings, without unwinding aspects.
+		 * @deprecated in favor of the canonical constructor
+		 */
+		@Deprecated(since = "0.1.0")
+		public Annotation(AdviceMode mode, int order, SelfInvocation selfInvocation) {
+			this(mode, order, selfInvocation, false);
+		}
 
 	}
 

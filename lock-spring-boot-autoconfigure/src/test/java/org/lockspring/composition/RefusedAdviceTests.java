@@ -215,6 +215,25 @@ class RefusedAdviceTests {
 	}
 
 	@Test
+	void unwindingReportsALoopAndLeavesOtherAdviceIntact() {
+		Wallets.application("memory", Jobs.class, RealAspects.class, Tenant.class, EachTenant.class)
+			.withPropertyValues("lock.annotation.unwindAspects=on")
+			.withBean(DataSource.class, () -> ThreadDataSources.dynamic(database(), database()))
+			.run((context) -> {
+				Jobs jobs = context.getBean(Jobs.class);
+				jobs.loopedOrSkip(this.key, NOTHING);
+				assertThat(Wallets.reports(context)).anyMatch((report) -> report.contains("unwind-aspects"));
+				assertThat(jobs.tenantOrSkip(this.key, NOTHING)).isNull();
+				assertThat(ThreadDataSources.tenant()).isNull();
+				var breaker = context.getBean(CircuitBreakerRegistry.class).circuitBreaker("jobs");
+				breaker.transitionToOpenState();
+				breaker.transitionToHalfOpenState();
+				assertThat(jobs.guardedOrSkip(this.key, NOTHING)).isNull();
+				assertThat(breaker.getState()).hasToString("CLOSED");
+			});
+	}
+
+	@Test
 	void runInTheDefaultSchemaIsNoDuplicateInTheSchemaOfAnAspect() {
 		Wallets.application("memory", Jobs.class, Schemas.class)
 			.withBean(DataSource.class, RefusedAdviceTests::database)

@@ -44,11 +44,16 @@ final class AdviceAttempts {
 
 	/**
 	 * Note a refusal, and return whether the advice sees a result instead of its reason.
+	 * @param unwind whether to end the application's own around advice with an error
 	 */
-	boolean refused(Refusal refusal, BooleanSupplier mayChooseDatabase) {
+	boolean refused(Refusal refusal, boolean unwind, BooleanSupplier mayChooseDatabase) {
 		this.refusals.add(refusal);
 		this.latest = refusal;
-		if (this.role == AdviceRole.OTHER && mayChooseDatabase.getAsBoolean()) {
+		// A busy lock with THROW is a failure, which another attempt may cure
+		if (this.role == AdviceRole.OTHER && unwind && (refusal.skips() || refusal.isDuplicate())) {
+			throw new Unwinding(refusal);
+		}
+		if (this.role == AdviceRole.OTHER && !unwind && mayChooseDatabase.getAsBoolean()) {
 			this.separate = true;
 		}
 		return switch (this.role) {
@@ -92,6 +97,16 @@ final class AdviceAttempts {
 
 	private Optional<Refusal> busy() {
 		return this.refusals.stream().filter((each) -> !each.isDuplicate()).findFirst();
+	}
+
+	/** Not an exception, which advice would handle as a failure of the method. */
+	private static final class Unwinding extends Error {
+
+		Unwinding(Refusal refusal) {
+			super(refusal.reason().getMessage() + ". This error only ends an aspect, because of "
+					+ AspectSettings.UNWIND + ", and does not reach the caller", null, false, false);
+		}
+
 	}
 
 }

@@ -92,7 +92,8 @@ final class AdvicePassage {
 			attempts.returned();
 			return result;
 		}
-		if (attempts.refused(refusal, () -> this.beans.once().mayChooseDatabase(this.method, refusal))) {
+		if (attempts.refused(refusal, this.beans.unwindsAspects(),
+				() -> this.beans.once().mayChooseDatabase(this.method, refusal))) {
 			return this.method.skipped();
 		}
 		throw refusal.reason();

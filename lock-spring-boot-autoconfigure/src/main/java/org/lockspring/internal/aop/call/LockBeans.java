@@ -27,6 +27,8 @@ final class LockBeans {
 
 	private final Supplier<List<CallerContext>> contexts;
 
+	private final Supplier<Boolean> unwinding;
+
 	private final OnceCalls once;
 
 	private final CallSource source;
@@ -46,6 +48,9 @@ final class LockBeans {
 			.anyMatch((backends) -> backends.transactions() != null)
 				|| beanFactory.getBeanProvider(LocalTransactions.class).getIfAvailable() != null);
 		this.contexts = Memo.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
+		this.unwinding = Memo.of(() -> beanFactory.getBeanProvider(AspectSettings.class)
+			.getIfAvailable(() -> new AspectSettings(false))
+			.unwind());
 		this.once = new OnceCalls(beanFactory);
 		this.reporter = Reporter.of(beanFactory);
 	}
@@ -64,6 +69,10 @@ final class LockBeans {
 
 	OnceCalls once() {
 		return this.once;
+	}
+
+	boolean unwindsAspects() {
+		return this.unwinding.get();
 	}
 
 	CacheRepair repair(CacheInterceptor advice) {

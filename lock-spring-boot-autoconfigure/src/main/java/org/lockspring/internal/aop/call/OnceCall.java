@@ -105,6 +105,9 @@ final class OnceCall {
 	 * @param valid whether the arguments would pass their validation
 	 */
 	@Nullable Refusal refuseEarly(@Nullable LockLease lease, BooleanSupplier valid) {
+		if (this.beans.unwindsAspects()) {
+			return null;
+		}
 		if (this.job == null) {
 			return (this.lock.onBusy() == OnBusy.SKIP && valid.getAsBoolean()) ? disabled() : null;
 		}
@@ -150,12 +153,13 @@ final class OnceCall {
 			Object result = this.beans.once()
 				.runs()
 				.execute(lease, enabled, new Work(rest), (run) -> duplicate(run, lease));
-			if (this.runs.size() > 1 && failsAsDuplicate()) {
+			if (this.runs.size() > 1 && (failsAsDuplicate() || this.beans.unwindsAspects())) {
 				this.beans.reporter()
 					.suspect(Risk.ONCE_IN_SEVERAL_DATABASES, this.method.toString(),
-							"an aspect calls it in several databases. If the work is already done in one of them, the "
-									+ "WorkAlreadyDoneException stops the aspect, so a failed run in a later database is not repeated",
-							"Set onBusy = OnBusy.SKIP. Or loop over the tenants in the caller, and put the tenant into the key");
+							"an aspect calls it in several databases. If the work is already done in one of them, that "
+									+ "stops the aspect, so a failed run in a later database is not repeated",
+							"Set onBusy = OnBusy.SKIP, and leave " + AspectSettings.UNWIND
+									+ " off. Or loop over the tenants in the caller, and put the tenant into the key");
 			}
 			return result;
 		}
