@@ -1,6 +1,7 @@
 /**
- * The nouns of the library, and what a backend implements: request, lease, acquisition,
- * assumption, and the exceptions of every outcome.
+ * The types that all locks share: the request, the mode, the lease and the exceptions. To
+ * take a lock, start with {@link org.lockspring.annotation.DistributedLock} or
+ * {@link org.lockspring.core.LockTemplate}.
  */
 @NullMarked
 package org.lockspring;

@@ -13,15 +13,25 @@ import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;
 
 /**
- * Runs a method while it holds a distributed lock. On a type, the annotation applies to
- * each public method.
+ * Runs a method under a distributed lock, so that calls with the same key exclude each
+ * other across all instances:
+ *
+ * <pre>
+ * &#64;DistributedLock(key = "account:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "5s")
+ * &#64;Transactional
+ * public void withdraw(long id, long amount) { ... }
+ * </pre>
+ *
+ * The lock is renewed while the method runs, and released after its transaction has
+ * ended. By default, a call that finds the lock busy throws
+ * {@link org.lockspring.LockNotAcquiredException} at once. A holder that pauses for
+ * longer than the {@link #ttl} loses its lock but keeps running, so choose the
+ * {@link #mode} {@code CORRECTNESS} to protect data.
  * <p>
- * The most specific annotation wins: target method, target class, interface method,
- * interface. If the annotation is repeated, the method needs all of the locks, and
- * acquires all or none. Each has its own wait time and reaction if it is busy. The lock
- * is inside of {@code @Async} and {@code @Retryable} (but outside of Spring Retry's), and
- * outside of {@code @Transactional}, so that the transaction commits before the lock is
- * released.
+ * A call on {@code this} bypasses the Spring bean and therefore the lock, unless
+ * {@code lock.annotation.mode=aspectj}. A warning at startup names such calls. A lock
+ * that cannot work stops the application at startup with
+ * {@link org.lockspring.InvalidLockDefinitionException}.
  * <p>
  * The lock is held until the work ends, which may be after the method returns: until the
  * returned {@code CompletionStage} or {@code Future} is complete, the subscription to the
@@ -30,10 +40,11 @@ import org.springframework.core.annotation.AliasFor;
  * with a lock of its own, and signals a busy lock as an error. A {@code Future} that is
  * not a {@code CompletionStage} occupies a waiting thread.
  * <p>
- * A call on {@code this} bypasses the Spring bean and therefore the lock, unless
- * {@code lock.annotation.mode=aspectj}. A warning at startup names such calls. A lock
- * that cannot work stops the application at startup with
- * {@link org.lockspring.InvalidLockDefinitionException}.
+ * On a type, the annotation applies to each public method. The most specific annotation
+ * wins: target method, target class, interface method, interface. If the annotation is
+ * repeated, the method acquires all of the locks or none, each with its own
+ * {@link #waitTime} and {@link #onBusy}. The lock is inside {@code @Async} and
+ * {@code @Retryable}, but outside Spring Retry's {@code @Retryable}.
  *
  * @since 0.1.0
  */
@@ -75,38 +86,41 @@ public @interface DistributedLock {
 	String key() default "";
 
 	/**
-	 * The consequence of a duplicate run, which determines how strict the lock is.
+	 * {@code EFFICIENCY} only locks. {@code CORRECTNESS} also issues a fencing token, so
+	 * that the database rejects a stale holder's transaction.
 	 * @return the mode, by default EFFICIENCY
 	 */
 	LockMode mode() default LockMode.EFFICIENCY;
 
 	/**
-	 * The time for which a crashed holder blocks others, from 10 ms to 365 days:
-	 * {@code 30s}, {@code PT30S}, <code>${property}</code>, or plain milliseconds. A
-	 * plain number that looks like seconds, such as {@code 30}, is reported as a mistake.
+	 * How long the lock outlives a crashed holder. The method may run longer, because the
+	 * lock is {@linkplain #autoRenew renewed}. From 10 ms to 365 days: {@code 30s},
+	 * {@code PT30S}, <code>${property}</code>, or plain milliseconds. A plain number that
+	 * looks like seconds, such as {@code 30}, is reported as a mistake.
 	 * @return a duration, by default the property {@code lock.ttl}
 	 */
 	String ttl() default "";
 
 	/**
-	 * The longest time to wait for a busy lock, up to 24 h. Zero tries once. In the
-	 * after-commit callbacks of a Kafka, RabbitMQ or JMS listener, a blocking call that
-	 * would fail waits for a minute by default.
+	 * How long to wait for a busy lock, up to 24 h. Zero tries once. In the after-commit
+	 * callbacks of a Kafka, RabbitMQ or JMS listener, a blocking call that would fail
+	 * waits for a minute by default.
 	 * @return a duration, by default the property {@code lock.wait-time}
 	 */
 	String waitTime() default "";
 
 	/**
-	 * The time for which the lock stays held even if the method ends earlier, at most the
-	 * ttl. It prevents a second run of a short job on a machine with a different clock.
-	 * The attempts of one {@code @Retryable} call share the lock, so that it does not
-	 * block the retry.
+	 * How long to keep the lock, from its acquisition, even if the method ends earlier.
+	 * At most the ttl. It prevents a second run of a short job on a machine with a
+	 * different clock. The attempts of one {@code @Retryable} call share the lock, so
+	 * that it does not block the retry.
 	 * @return a duration, by default zero
 	 */
 	String minHold() default "";
 
 	/**
-	 * Whether the lease is renewed while the method runs.
+	 * Whether to renew the lock while the method runs. Otherwise, it expires after the
+	 * ttl.
 	 * @return whether to renew, by default {@code true}
 	 */
 	boolean autoRenew() default true;
@@ -130,7 +144,8 @@ public @interface DistributedLock {
 	boolean shared() default false;
 
 	/**
-	 * The reaction if the lock is still busy after the wait time.
+	 * Whether to throw an exception or to skip the method if the lock is still busy after
+	 * the wait time.
 	 * @return the reaction, by default an exception
 	 */
 	OnBusy onBusy() default OnBusy.THROW;
@@ -147,14 +162,14 @@ public @interface DistributedLock {
 	String busyMessage() default "";
 
 	/**
-	 * The period in which the work is done only once for the key, by all callers
-	 * together: {@code forever}, a duration in whole seconds such as {@code 1d}, or a
-	 * cron expression, each tick of which begins a period. Periods of a duration count
-	 * from 1970 in UTC. A cron expression has the time zone of {@code @Scheduled} on the
-	 * same method, or else that of the JVM. {@code -} disables the method: it is skipped
-	 * with SKIP, and otherwise throws an exception.
+	 * Runs the method only once for each key and period, across all instances. The period
+	 * is {@code forever}, a duration in whole seconds such as {@code 1d}, or a cron
+	 * expression, each tick of which begins a period. Periods of a duration count from
+	 * 1970 in UTC. A cron expression has the time zone of {@code @Scheduled} on the same
+	 * method, or else that of the JVM. {@code -} disables the method: it is skipped with
+	 * SKIP, and otherwise throws an exception.
 	 * <p>
-	 * The transaction of the method also remembers that the work is done, so that exactly
+	 * The transaction of the method also records that the work is done, so that exactly
 	 * one run commits. A run that fails or crashes is repeated by the next caller.
 	 * {@link #onBusy} applies to later callers too: they receive a
 	 * {@link org.lockspring.WorkAlreadyDoneException}, or skip the method. SKIP also
@@ -178,16 +193,16 @@ public @interface DistributedLock {
 	 * Whether work that is done {@link #once} is repeated after a failure or a crash.
 	 * This decides what happens to effects outside the database, for example to an email:
 	 * {@code true} means at least once, and {@code false} at most once, because the run
-	 * is then remembered before the method begins.
+	 * is then recorded before the method begins.
 	 * @return whether to repeat it, by default {@code true}
 	 */
 	boolean repeatFailed() default true;
 
 	/**
-	 * Whether new work that is done {@link #once} in each period begins with the next
-	 * tick. Otherwise, the first call does the work of the current period, although its
-	 * tick was before the deployment. The database remembers when an instance with this
-	 * key has first started. Has no effect on a key that has runs already.
+	 * Whether a newly deployed periodic {@link #once} job waits for its next tick.
+	 * Otherwise, the first call does the work of the current period, although its tick
+	 * was before the deployment. The database remembers when an instance with this key
+	 * has first started. Has no effect on a key that has runs already.
 	 * @return whether to leave out the first period, by default {@code false}
 	 */
 	boolean fromNextTick() default false;

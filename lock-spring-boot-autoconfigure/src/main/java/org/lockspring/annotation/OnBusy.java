@@ -1,8 +1,8 @@
 package org.lockspring.annotation;
 
 /**
- * The reaction of a locked method if its lock is still busy after the wait time. The
- * method does not run in either case.
+ * What a call does if its lock is still busy after the wait time. The method does not run
+ * in either case.
  *
  * @since 0.1.0
  */

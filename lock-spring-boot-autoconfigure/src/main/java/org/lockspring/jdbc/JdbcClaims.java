@@ -215,12 +215,11 @@ final class JdbcClaims {
 
 	private LockUnavailableException timedOut(String resource, DataAccessException cause) {
 		return new LockUnavailableException(
-				("'%s' could not be claimed within %d ms: another transaction that has claimed it is still open. If it "
-						+ "sends an HTTP request and waits for this response, send the request outside of the "
-						+ "transaction. If its process has disappeared, it ends when the database notices. Limit "
-						+ "that time by " + TerminationSettings.PROPERTY
-						+ ", or the database's timeout for idle transactions (PostgreSQL: "
-						+ "idle_in_transaction_session_timeout). On MySQL and MariaDB, the open transaction can "
+				("'%s' could not be claimed within %d ms: an earlier holder's transaction is still open. If it has "
+						+ "stalled, set " + TerminationSettings.PROPERTY
+						+ "=true, or the database's timeout for idle transactions (PostgreSQL: "
+						+ "idle_in_transaction_session_timeout). Less often, it waits for this call's HTTP response: "
+						+ "then send the request outside of the transaction. On MySQL and MariaDB, it can "
 						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
 					.formatted(resource, this.claimTimeout.toMillis()),
 				cause, true);

@@ -199,11 +199,13 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 			collection(database).claim(resource, token);
 		}
 		catch (MongoExecutionTimeoutException ex) {
-			throw new LockUnavailableException(("'%s' could not be claimed in MongoDB within %d ms: another "
-					+ "transaction that has claimed it is still open. If its process has stalled, MongoDB aborts it "
-					+ "after transactionLifetimeLimitSeconds. Lower that server parameter, or raise "
-					+ "lock.fencing.claim-timeout")
-				.formatted(resource, this.claimTimeout.toMillis()), ex, true);
+			throw new LockUnavailableException(
+					("'%s' could not be claimed in MongoDB within %d ms: an earlier "
+							+ "holder's transaction is still open. If it has stalled, MongoDB aborts it "
+							+ "after transactionLifetimeLimitSeconds. Lower that server parameter, or raise "
+							+ "lock.fencing.claim-timeout")
+						.formatted(resource, this.claimTimeout.toMillis()),
+					ex, true);
 		}
 		catch (MongoException ex) {
 			if (ex.getCode() == WRITE_CONFLICT) {

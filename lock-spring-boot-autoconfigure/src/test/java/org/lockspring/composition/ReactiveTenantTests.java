@@ -160,7 +160,8 @@ class ReactiveTenantTests {
 				assertThat(reactiveFirst || isFree(one, "a")).isTrue();
 				assertThat(reactive(one, "a", REQUEST, () -> true)).isTrue();
 				assertThat(!reactiveFirst || isFree(one, "a")).isTrue();
-				assertThat(reports(one)).contains("report: it acquires", "default database", "ThreadLocalAccessor");
+				assertThat(reports(one)).contains("report: the tenant was not propagated", "default database",
+						"ThreadLocalAccessor");
 			});
 		}
 

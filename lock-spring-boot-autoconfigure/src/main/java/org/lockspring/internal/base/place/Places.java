@@ -155,7 +155,7 @@ public final class Places {
 	private boolean report(String caller) {
 		this.reporter.report(new Report(Risk.TENANT_NOT_PROPAGATED, false,
 				caller.isEmpty() ? "ReactiveLockTemplate" : caller,
-				("it acquires its lock on a thread of the library, in the default database of the backend '%s'. Other "
+				("the tenant was not propagated, so it locks in the default database of the backend '%s'. Other "
 						+ "callers use the databases of their tenants, and are not excluded")
 					.formatted(this.backend),
 				"Add io.micrometer:context-propagation, register a ThreadLocalAccessor for the tenant, and set "
