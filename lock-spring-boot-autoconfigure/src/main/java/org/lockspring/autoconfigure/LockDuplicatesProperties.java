@@ -14,7 +14,7 @@ import org.springframework.util.StringUtils;
 /**
  * The properties of {@code @RejectDuplicates}.
  *
- * @param busyMessage Text or message code for a rejected duplicate, unless the annotation
+ * @param busyMessage Text or message code for a double submission, unless the annotation
  * sets one.
  * @param ignoredHeaders Additional headers to ignore when comparing requests. An asterisk
  * matches any text.
@@ -22,9 +22,9 @@ import org.springframework.util.StringUtils;
  * @param ignoredParameters Additional parameters to ignore when comparing requests,
  * unless the method names them.
  * @param compareArguments Whether a request of up to 64 KB takes a second lock, on its
- * arguments. That rejects the same JSON in another order, and duplicates of requests to
+ * arguments. That rejects the same JSON in another order, and repetitions of requests to
  * older instances whose library lacks this property.
- * @param rejectUnknownHolders Whether to reject equal arguments whose sender an older
+ * @param rejectUnknownHolders Whether to reject equal arguments whose user an older
  * instance has not recorded. Matters only during a rolling upgrade, if the column 'owner'
  * of the 'jdbc' table is 64 characters wide. Users who share a principal or token can
  * then count as one.
