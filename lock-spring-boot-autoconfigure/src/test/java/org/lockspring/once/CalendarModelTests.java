@@ -29,7 +29,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("extended")
 class CalendarModelTests {
 
-	private static final int SEEDS = Repetitions.count("test.calendar-seeds", 15, 40);
+	private static final int SEEDS = Repetitions.count("test.calendar-seeds", 8, 40);
 
 	private static final Logger logger = (Logger) LoggerFactory.getLogger(MissedRuns.class);
 

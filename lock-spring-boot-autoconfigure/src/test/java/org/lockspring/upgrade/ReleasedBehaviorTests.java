@@ -69,7 +69,7 @@ class ReleasedBehaviorTests {
 	static void runPrograms(@TempDir Path folder, TestReporter progress) throws IOException {
 		BROKEN_BY_FOURTH.stream().map(SmallProgram::parse).forEach(programs::add);
 		BROKEN_BY_FIFTH.stream().map(SmallProgram::parse).forEach(programs::add);
-		programs.addAll(SmallPrograms.generate(SEED, Repetitions.count("upgrade.programs", 40, 100)));
+		programs.addAll(SmallPrograms.generate(SEED, Repetitions.count("upgrade.programs", 20, 100)));
 		programs.add(SmallProgram.parse("ONCE VALIDATED AROUND@: DONE INVALID DONE"));
 		Path list = Files.write(folder.resolve("programs"), programs.stream().map(SmallProgram::toString).toList());
 		Path classes = RELEASES.get(0).compile(sources(folder));

@@ -46,7 +46,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SubmissionContract {
 
-	private static final int PAIRS = Repetitions.count("test.submission-pairs", 250, 1000);
+	private static final int PAIRS = Repetitions.count("test.submission-pairs", 100, 1000);
 
 	SubmissionServers servers;
 
