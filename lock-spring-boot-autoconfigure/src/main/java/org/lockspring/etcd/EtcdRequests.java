@@ -56,10 +56,13 @@ final class EtcdRequests {
 
 	private final String endpoints;
 
+	private final EtcdReconnect reconnect;
+
 	EtcdRequests(Client client, Duration timeout, String endpoints) {
 		this.client = client;
 		this.timeout = timeout;
 		this.endpoints = endpoints;
+		this.reconnect = new EtcdReconnect(client);
 	}
 
 	/**
@@ -239,7 +242,13 @@ final class EtcdRequests {
 	}
 
 	private <T> T await(CompletableFuture<T> answer) {
-		return Timeouts.join(answer, this.timeout);
+		try {
+			return Timeouts.join(answer, this.timeout);
+		}
+		catch (CompletionException ex) {
+			this.reconnect.requestFailed();
+			throw ex;
+		}
 	}
 
 }

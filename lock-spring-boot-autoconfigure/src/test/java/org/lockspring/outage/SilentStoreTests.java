@@ -2,6 +2,7 @@ package org.lockspring.outage;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import org.apache.curator.framework.CuratorFramework;
@@ -10,6 +11,10 @@ import org.apache.curator.test.TestingServer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.LockLease;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FaultProxy;
@@ -52,6 +57,32 @@ class SilentStoreTests {
 		@Override
 		ConfigurableApplicationContext instance() {
 			return start(List.of(), "lock.etcd.endpoints=http://127.0.0.1:" + relay(EtcdServer.shared().port()));
+		}
+
+		/** After a failed attempt, calls fail at once instead of timing out. */
+		@ParameterizedTest
+		@ValueSource(booleans = { false, true })
+		void handshakeWithoutAResponseIsAbandoned(boolean afterFailedAttempt) {
+			LockTemplate locks = instance().getBean(LockTemplate.class);
+			recover(locks);
+			int port = EtcdServer.shared().port();
+			FaultProxy relay = this.relays.get(port);
+			if (afterFailedAttempt) {
+				relay.retarget(FreePorts.next());
+				cutAndAwaitAttempts(relay, 2);
+			}
+			relay.blackhole();
+			relay.retarget(port);
+			cutAndAwaitAttempts(relay, 1);
+			relay.silence();
+			await().ignoreException(LockUnavailableException.class)
+				.until(() -> locks.execute(UUID.randomUUID().toString(), LockLease::isValid));
+		}
+
+		private void cutAndAwaitAttempts(FaultProxy relay, int attempts) {
+			int before = relay.accepted();
+			relay.cutAll();
+			await().until(() -> relay.accepted() >= before + attempts);
 		}
 
 		/** gRPC sends no ping before 10 s have passed. */

@@ -75,6 +75,10 @@ public enum PrivateMember {
 	LETTUCE_CONNECTIONS("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
 			"doCreateConnectionProvider()"),
 
+	ETCD_CONNECTIONS("io.etcd.jetcd.impl.ClientImpl", "connectionManager"),
+
+	ETCD_CHANNEL("io.etcd.jetcd.impl.ClientConnectionManager", "managedChannel"),
+
 	KAFKA_BACK_OFF("org.springframework.kafka.listener.DefaultAfterRollbackProcessor", "backOff"),
 
 	KAFKA_FAILURE_TRACKER("org.springframework.kafka.listener.FailedRecordProcessor", "failureTracker"),
