@@ -77,8 +77,11 @@ class LettuceOutageTests extends OutageFixture {
 				relay.silence();
 				recover(locks);
 			}
+			RedisServer master = servers.server(i);
+			// A pending release would meet the replica first, and spare the next call
+			await().until(() -> master.info("db3").isEmpty());
 			relay.retarget(servers.server(i + 1).port());
-			servers.server(i).command("REPLICAOF", "127.0.0.1", String.valueOf(servers.server(i + 1).port()));
+			master.command("REPLICAOF", "127.0.0.1", String.valueOf(servers.server(i + 1).port()));
 			assertThat(recover(locks)).isPositive();
 		}
 	}
