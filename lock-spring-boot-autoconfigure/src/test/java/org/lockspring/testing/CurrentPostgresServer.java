@@ -58,6 +58,8 @@ public final class CurrentPostgresServer implements AutoCloseable {
 					dynamic_shared_memory_type = mmap
 					fsync = off
 					recovery_min_apply_delay = %d
+					# A replica that always lags would cancel conflicting queries at once
+					max_standby_streaming_delay = -1
 					""".formatted(this.port, lag.toMillis()), StandardOpenOption.APPEND);
 		}
 		catch (IOException ex) {
