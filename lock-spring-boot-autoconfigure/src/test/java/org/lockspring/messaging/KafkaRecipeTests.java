@@ -1,6 +1,7 @@
 package org.lockspring.messaging;
 
 import java.io.IOException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -54,10 +55,12 @@ import org.springframework.kafka.test.condition.EmbeddedKafkaCondition;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.backoff.FixedBackOff;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 /**
@@ -78,6 +81,8 @@ class KafkaRecipeTests {
 	private final String topic = UUID.randomUUID().toString();
 
 	private final Shop shop = new Shop();
+
+	private final List<String> extraProperties = new ArrayList<>();
 
 	private final String brokers = EmbeddedKafkaCondition.getBroker().getBrokersAsString();
 
@@ -146,6 +151,22 @@ class KafkaRecipeTests {
 	}
 
 	@Test
+	void ownHandlerKeepsARecordWhoseTransactionCannotBegin() {
+		EmbeddedKafkaCondition.getBroker().addTopics(this.topic);
+		this.extraProperties.add("spring.datasource.hikari.connection-timeout=2000");
+		ApplicationContext instance = start("transaction", false, Payments.class, PatientHandler.class);
+		PatientHandler handler = instance.getBean(PatientHandler.class);
+		this.shop.jdbc().execute((Statement statement) -> {
+			// Closes the other connections, and refuses new ones until this one is closed
+			statement.execute("SET EXCLUSIVE 2");
+			assertThatNoException().isThrownBy(() -> send(this.topic, 0, "ann"));
+			soon().until(() -> handler.failures.get() > 2);
+			return null;
+		});
+		soon().until(() -> this.shop.points() == 1);
+	}
+
+	@Test
 	void recordThatCommitsAfterTheCompletionRecordIsReported() throws Exception {
 		ApplicationContext instance = startOnOwnTopic(true, Forwarder.class, Forwards.class);
 		Forwards forwards = instance.getBean(Forwards.class);
@@ -179,6 +200,7 @@ class KafkaRecipeTests {
 		List<String> properties = new ArrayList<>(List.of("lock.correctness.backend=" + backend, "topic=" + this.topic,
 				"spring.kafka.bootstrap-servers=" + this.brokers, "spring.kafka.consumer.auto-offset-reset=earliest",
 				"spring.kafka.consumer.heartbeat-interval=200ms", "spring.kafka.consumer.fetch-max-wait=50ms"));
+		properties.addAll(this.extraProperties);
 		if (transactional) {
 			beans.add(KafkaTransactions.class);
 			properties.add("spring.kafka.producer.transaction-id-prefix=" + UUID.randomUUID());
@@ -289,6 +311,35 @@ class KafkaRecipeTests {
 
 		OwnHandler() {
 			super(new FixedBackOff(0, 1));
+		}
+
+	}
+
+	static class PatientHandler extends OwnHandler {
+
+		private final AtomicInteger failures = new AtomicInteger();
+
+		PatientHandler() {
+			setRetryListeners((record, failure, attempt) -> this.failures.incrementAndGet());
+			// The guide's pause: without one, HikariCP never validates a dead connection
+			setBackOffFunction((record, failure) -> (failure instanceof CannotCreateTransactionException)
+					? new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS) : null);
+		}
+
+	}
+
+	static class Payments {
+
+		private final JdbcTemplate jdbc;
+
+		Payments(JdbcTemplate jdbc) {
+			this.jdbc = jdbc;
+		}
+
+		@KafkaListener(topics = "${topic}", groupId = "${topic}")
+		@DistributedLock(key = "payment", mode = LockMode.CORRECTNESS, once = "forever")
+		public void on(String customer) {
+			this.jdbc.update("UPDATE customer SET points = points + 1 WHERE id = ?", customer);
 		}
 
 	}
