@@ -46,6 +46,7 @@ final class Ledger implements AutoCloseable {
 		}
 		if (compiledAgainst.number() >= 6) {
 			sources.add(StalledDeposits.class.getName());
+			sources.add(Cleanups.class.getName());
 		}
 		if (!sources.isEmpty()) {
 			all.add("spring.main.sources=" + String.join(",", sources));

@@ -78,7 +78,7 @@ record Release(int number, String commit) {
 			case 1 -> List.of(LedgerProgram.class, FirstReleaseApiTests.class);
 			case 2, 3 -> List.of(LedgerProgram.class, OnceJobs.class);
 			default -> List.of(LedgerProgram.class, OnceJobs.class, NamedEditors.class, SharedReaders.class,
-					Submissions.class, StalledDeposits.class);
+					Submissions.class, StalledDeposits.class, Cleanups.class);
 		};
 	}
 

@@ -55,10 +55,8 @@ class ReleasedAspectsTests {
 		List<String> arguments = Stream.concat(Stream.of(url), ROWS.stream().map(Row::program)).toList();
 		try (TestJvm jvm = Release.start(classes, release.jar(), AspectProgram.class, arguments)) {
 			jvm.awaitOutput("ALL RAN");
-			assertThat(jvm.output().lines().filter((line) -> line.startsWith("SEEN "))).isEqualTo(ROWS.stream()
-				.map((row) -> "SEEN " + row.program() + ": "
-						+ (release.equals(Release.FIFTH) ? row.fifth() : row.sixth()))
-				.toList());
+			assertThat(jvm.output().lines().filter((line) -> line.startsWith("SEEN ")))
+				.isEqualTo(ROWS.stream().map((row) -> "SEEN " + row.program() + ": " + row.on(release)).toList());
 		}
 	}
 
@@ -72,11 +70,23 @@ class ReleasedAspectsTests {
 	@ParameterizedTest
 	@FieldSource("ROWS")
 	void defaultIsTheSixthReleaseWithoutItsMistakeAboutNeighbors(Row row) {
-		assertThat(new AspectProgram(url, row.program()).run())
-			.isEqualTo(row.program().contains("NEIGHBOR") ? row.fifth() : row.sixth());
+		assertThat(new AspectProgram(url, row.program()).run()).isEqualTo(row.seventh());
 	}
 
 	record Row(String program, String fifth, String sixth) {
+
+		String seventh() {
+			return this.program.contains("NEIGHBOR") ? this.fifth : this.sixth;
+		}
+
+		String on(Release release) {
+			return switch (release.number()) {
+				case 5 -> this.fifth;
+				case 6 -> this.sixth;
+				default -> seventh();
+			};
+		}
+
 	}
 
 }

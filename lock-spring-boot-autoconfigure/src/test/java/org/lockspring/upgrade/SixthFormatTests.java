@@ -4,6 +4,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,6 +15,7 @@ import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Propagation;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,8 +23,9 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * A rolling upgrade in which each instance reads what the other one stores since the
- * sixth release: the marks of transactions, and labels in narrow owners.
- * {@link RollingUpgradeTests} has the default settings, which produce neither.
+ * sixth release: the marks of transactions, labels in narrow owners, and since the
+ * seventh the turns of the cleanup. {@link RollingUpgradeTests} has the default settings,
+ * which produce none of them.
  */
 @Tag("slow")
 @Tag("releases")
@@ -58,6 +63,10 @@ class SixthFormatTests {
 				}
 				assertLabelIsRead(old, current, "from-old");
 				assertLabelIsRead(current, old, "from-current");
+				if (release.number() >= 7) {
+					assertTurnIsRead(database, "lock_fence", "resource", old, current);
+					assertTurnIsRead(database, "lock_entry", "name", current, old);
+				}
 			}
 		}
 	}
@@ -74,6 +83,33 @@ class SixthFormatTests {
 			.asString()
 			.containsPattern("^org.lockspring.Lock(Lost|OutcomeUnknown)Exception");
 		assertThat(database.balances()).as("after it has woken").containsExactly(-expected, expected);
+	}
+
+	private static void assertTurnIsRead(LedgerDatabase database, String table, String key, Ledger first,
+			Ledger second) {
+		JdbcTemplate jdbc = database.jdbc();
+		Function<String, List<String>> find = (pattern) -> jdbc
+			.queryForList("SELECT %s FROM %s WHERE %s LIKE ?".formatted(key, table, key), String.class, pattern);
+		String prefix = find.apply("%{alice}").get(0).replace("alice}", "");
+		boolean fence = table.equals("lock_fence");
+		String kept = fence ? "1, 'kept', 'jdbc', CURRENT_TIMESTAMP" : "'kept', 4000000000000000, 0";
+		String old = "INSERT INTO %s VALUES ('%sold}', %s)".formatted(table, prefix,
+				fence ? "1, 'old', 'jdbc', TIMESTAMP '2020-01-01 00:00:00'" : "'old', 1, 0");
+		List.of(first, second).forEach((each) -> each.get("/cleanup?table={t}", table));
+		jdbc.update(IntStream.range(0, 13_000)
+			.mapToObj((i) -> "('%s%d}', %s)".formatted(prefix, i, kept))
+			.collect(Collectors.joining(", ", "INSERT INTO " + table + " VALUES ", "")));
+		jdbc.update(old);
+		first.get("/cleanup?table={t}", table);
+		List<String> turns = find.apply("%#cleanup-%");
+		assertThat(turns).isNotEmpty();
+		assertThat(find.apply("%{old}")).isEmpty();
+
+		jdbc.update(old);
+		second.get("/cleanup?table={t}", table);
+
+		boolean nextHour = !turns.containsAll(find.apply("%#cleanup-%"));
+		assertThat(find.apply("%{old}")).as("what the second instance has left").hasSize(nextHour ? 0 : 1);
 	}
 
 	private static void assertLabelIsRead(Ledger first, Ledger second, String order) {
