@@ -208,6 +208,27 @@ public @interface DistributedLock {
 	boolean fromNextTick() default false;
 
 	/**
+	 * Whether the lock joins a transaction that the caller has open. That transaction
+	 * then claims the fencing token, and keeps the lock until it ends, even if the method
+	 * has a transaction of its own.
+	 * <p>
+	 * With {@code false}, the call behaves as if its caller had no transaction. Spring
+	 * suspends it, the lock is acquired, the method's own transaction commits, and the
+	 * lock is released. The lock therefore does not protect what the caller does later,
+	 * and the caller's rollback does not undo the method. The caller keeps its connection
+	 * while it waits, and the method needs a second one. A key that the caller holds is
+	 * still re-entered.
+	 * <p>
+	 * {@code false} requires {@code @Transactional(propagation = REQUIRES_NEW)}, and must
+	 * be set on all locks of the method. Startup fails for a reactive or suspending
+	 * method, with AspectJ weaving, and beside {@link LeaderOnly},
+	 * {@link RequiresFencingToken} or {@link RejectDuplicates}.
+	 * @return whether to join, by default {@code true}
+	 * @since 0.1.0
+	 */
+	boolean joinTransaction() default true;
+
+	/**
 	 * Holds several {@link DistributedLock}s of one method or type.
 	 */
 	@Documented

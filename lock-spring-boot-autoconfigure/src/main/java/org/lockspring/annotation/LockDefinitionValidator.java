@@ -262,6 +262,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			DistributedLockAspect.requireWoven(methods().toList());
 		}
 		checkPermits(methods());
+		this.postProcessor.interceptor().suspension().check(methods().toList());
 		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods(), EventListeners::checkSkippedEvents);

@@ -27,6 +27,7 @@ import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
 import org.lockspring.internal.commit.CallbackFailures;
 import org.lockspring.internal.commit.NamedReleases;
+import org.lockspring.internal.commit.SuspendedCallers;
 import org.lockspring.internal.guard.FencingGuards;
 import org.lockspring.internal.pool.DerivedPools;
 import org.lockspring.jdbc.JdbcFencingGuard;
@@ -116,6 +117,12 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	@ConditionalOnMissingBean
 	DeferredRelease distributedLockDeferredRelease() {
 		return new DeferredRelease();
+	}
+
+	@Bean
+	SuspendedCallers distributedLockSuspendedCallers(BeanFactory beanFactory, DeferredRelease release,
+			TransactionFence fence) {
+		return new SuspendedCallers(beanFactory, release, fence);
 	}
 
 	@Bean

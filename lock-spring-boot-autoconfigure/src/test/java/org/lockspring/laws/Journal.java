@@ -47,7 +47,12 @@ final class Journal {
 		TEMPLATE, FIRST_CALL, LATER_CALL, REGISTRY, WITH, ONCE, LEADER, SENDER,
 
 		/** A later call of a {@code LockedTransactionTemplate}. */
-		LOCKED_TRANSACTION
+		LOCKED_TRANSACTION,
+
+		/**
+		 * The first and a later call of a method with {@code joinTransaction = false}.
+		 */
+		FIRST_SUSPENDING, LATER_SUSPENDING
 
 	}
 
@@ -147,7 +152,8 @@ final class Journal {
 		Program<Step> program = new Program<>(settings, phases.get(0), phases.get(1), phases.get(2));
 		// Most calls are granted, and run in one transaction or none
 		program = (random.nextInt(3) > 0) ? program.with(Start.GRANTED) : program;
-		return (random.nextInt(4) == 0) ? program.with(Outer.NOTHING).with(Own.REQUIRED) : program;
+		program = (random.nextInt(4) == 0) ? program.with(Outer.NOTHING).with(Own.REQUIRED) : program;
+		return suspendsCaller(program) ? program.with(Own.REQUIRES_NEW) : program;
 	}
 
 	static boolean isContended(Program<Step> program) {
@@ -155,7 +161,11 @@ final class Journal {
 	}
 
 	static boolean isAnnotated(Program<Step> program) {
-		return program.has(Entry.FIRST_CALL, Entry.LATER_CALL, Entry.ONCE);
+		return program.has(Entry.FIRST_CALL, Entry.LATER_CALL, Entry.ONCE) || suspendsCaller(program);
+	}
+
+	static boolean suspendsCaller(Program<Step> program) {
+		return program.has(Entry.FIRST_SUSPENDING, Entry.LATER_SUSPENDING);
 	}
 
 	/**
@@ -175,7 +185,7 @@ final class Journal {
 
 	/** Return whether the library documents a transaction around the critical section. */
 	static boolean hasImplicitTransaction(Program<Step> program) {
-		return program.has(Entry.ONCE) || locksInTransaction(program);
+		return program.has(Entry.ONCE) || (locksInTransaction(program) && !suspendsCaller(program));
 	}
 
 	static boolean isValid(Program<Step> program) {
@@ -188,6 +198,7 @@ final class Journal {
 						Step.LOSE, Step.REVOKE, Start.OVERTAKEN),
 				hasImplicitTransaction(program) && isAnnotated(program)
 						&& program.has(Own.REQUIRES_NEW, Own.NOT_SUPPORTED, Own.NEVER),
+				suspendsCaller(program) && !program.has(Own.REQUIRES_NEW),
 				program.has(Entry.WITH, Entry.LEADER, Entry.SENDER) && !program.has(Start.GRANTED),
 				program.has(Entry.LOCKED_TRANSACTION) && program.has(Own.UNDECLARED, Start.SKIPPED),
 				program.has(Entry.LOCKED_TRANSACTION) && locksInTransaction(program)

@@ -21,6 +21,7 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.leader.LeadershipRevokedEvent;
 import org.lockspring.redis.RedisFencingGuard;
+
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
@@ -42,6 +43,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttribute;
@@ -54,7 +56,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 		TransactionManagerCustomizationAutoConfiguration.class, LocalLockAutoConfiguration.class,
 		LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class, LockFencingAutoConfiguration.class,
 		LockHttpAutoConfiguration.class, DataRedisAutoConfiguration.class })
-@Import({ JournalApplication.Plain.class, JournalApplication.Declaring.class, JournalApplication.Controls.class })
+@Import({ JournalApplication.Plain.class, JournalApplication.Declaring.class, JournalApplication.Suspending.class,
+		JournalApplication.Controls.class })
 class JournalApplication {
 
 	@TransactionalEventListener
@@ -72,15 +75,21 @@ class JournalApplication {
 
 		volatile TransactionAttribute declared = new DefaultTransactionAttribute();
 
+		volatile TransactionAttribute suspending = new DefaultTransactionAttribute(Propagation.REQUIRES_NEW.value());
+
 		final AtomicReference<Runnable> afterGrant = new AtomicReference<>();
 
 		@Override
 		public boolean hasTransactionAttribute(Method method, Class<?> type) {
-			return type == Declaring.class && method.getDeclaringClass() == Service.class;
+			return (type == Declaring.class && method.getDeclaringClass() == Service.class)
+					|| method.getDeclaringClass() == Suspending.class;
 		}
 
 		@Override
 		public TransactionAttribute getTransactionAttribute(Method method, Class<?> type) {
+			if (method.getDeclaringClass() == Suspending.class) {
+				return this.suspending;
+			}
 			return hasTransactionAttribute(method, type) ? this.declared : null;
 		}
 
@@ -122,6 +131,30 @@ class JournalApplication {
 		}
 
 		@DistributedLock(key = Journal.KEY, onBusy = OnBusy.SKIP)
+		public void efficientOrSkip(Runnable body) {
+			body.run();
+		}
+
+	}
+
+	static class Suspending {
+
+		@DistributedLock(key = Journal.KEY, mode = LockMode.CORRECTNESS, joinTransaction = false)
+		public void correct(Runnable body) {
+			body.run();
+		}
+
+		@DistributedLock(key = Journal.KEY, mode = LockMode.CORRECTNESS, onBusy = OnBusy.SKIP, joinTransaction = false)
+		public void correctOrSkip(Runnable body) {
+			body.run();
+		}
+
+		@DistributedLock(key = Journal.KEY, joinTransaction = false)
+		public void efficient(Runnable body) {
+			body.run();
+		}
+
+		@DistributedLock(key = Journal.KEY, onBusy = OnBusy.SKIP, joinTransaction = false)
 		public void efficientOrSkip(Runnable body) {
 			body.run();
 		}

@@ -86,6 +86,9 @@ final class JournalEntry implements AutoCloseable {
 			declared.setIsolationLevelName("ISOLATION_" + this.program.get(Level.class));
 		}
 		controls.declared = declared;
+		if (Journal.suspendsCaller(this.program)) {
+			controls.suspending = declared;
+		}
 		if (this.program.has(Entry.LOCKED_TRANSACTION)) {
 			this.template = new LockedTransactionTemplate(this.instance.locks(),
 					this.instance.get(PlatformTransactionManager.class), declared);
@@ -98,7 +101,7 @@ final class JournalEntry implements AutoCloseable {
 				.executeWithoutResult((status) -> new JdbcTemplate(this.instance.get(DataSource.class))
 					.update("DELETE FROM lock_run WHERE period = 'forever'"));
 		}
-		if (this.program.has(Entry.LATER_CALL, Entry.LOCKED_TRANSACTION)
+		if (this.program.has(Entry.LATER_CALL, Entry.LATER_SUSPENDING, Entry.LOCKED_TRANSACTION)
 				|| (this.program.has(Entry.ONCE) && this.program.has(Start.SKIPPED))) {
 			Runnable first = () -> enter((status) -> {
 			});
@@ -145,7 +148,7 @@ final class JournalEntry implements AutoCloseable {
 			return true;
 		};
 		switch (this.program.get(Entry.class)) {
-			case FIRST_CALL, LATER_CALL, ONCE -> method().accept(section);
+			case FIRST_CALL, LATER_CALL, FIRST_SUSPENDING, LATER_SUSPENDING, ONCE -> method().accept(section);
 			case WITH -> CurrentLock.with(this.lease, () -> callback.doWithLock(this.lease));
 			case LEADER -> this.instance.get(JournalApplication.Leader.class).lead(section);
 			case SENDER -> this.instance.get(SenderLocks.class).execute(this.header, Journal.KEY, callback);
@@ -184,6 +187,13 @@ final class JournalEntry implements AutoCloseable {
 		boolean correct = this.program.has(Mode.CORRECTNESS);
 		if (this.program.has(Entry.ONCE)) {
 			return service::correctOnce;
+		}
+		if (Journal.suspendsCaller(this.program)) {
+			JournalApplication.Suspending suspending = this.instance.get(JournalApplication.Suspending.class);
+			if (this.program.has(Start.SKIPPED)) {
+				return correct ? suspending::correctOrSkip : suspending::efficientOrSkip;
+			}
+			return correct ? suspending::correct : suspending::efficient;
 		}
 		if (this.program.has(Start.SKIPPED)) {
 			return correct ? service::correctOrSkip : service::efficientOrSkip;

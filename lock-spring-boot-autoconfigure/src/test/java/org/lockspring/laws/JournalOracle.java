@@ -142,8 +142,8 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		if (!isSerial(complete && this.locked.failure == null)) {
 			return violates("serial order");
 		}
-		if (this.locked.overtaken && this.locked.entered && this.program.has(Outer.NOTHING)
-				&& this.program.has(Own.REQUIRED)) {
+		if (this.locked.overtaken && this.locked.entered && (Journal.suspendsCaller(this.program)
+				|| (this.program.has(Outer.NOTHING) && this.program.has(Own.REQUIRED)))) {
 			return violates("refusal before the method");
 		}
 		return outcome(complete);
@@ -152,7 +152,7 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 	/** The only refusal of an uncontended call. */
 	private boolean isRefusedAsDocumented() {
 		return this.program.has(Outer.READ_ONLY) && !this.program.has(Entry.WITH, Entry.LEADER)
-				&& this.program.has(Mode.CORRECTNESS) && !this.locked.entered
+				&& !Journal.suspendsCaller(this.program) && this.program.has(Mode.CORRECTNESS) && !this.locked.entered
 				&& this.locked.failure instanceof InvalidLockDefinitionException;
 	}
 

@@ -1,5 +1,6 @@
 /**
- * The lease participants that act after the commit of a caller's transaction.
+ * What locks do with the transaction of their caller: they suspend it, or act after its
+ * commit.
  */
 @NullMarked
 package org.lockspring.internal.commit;

@@ -40,6 +40,8 @@ public final class LockInterceptor implements MethodInterceptor {
 
 	private final InnerAdviceCheck innerAdvice;
 
+	private final CallerSuspension suspension;
+
 	private final Function<LockedMethod, CallPath> paths;
 
 	/** {@code null} for a woven method, or in a proxy that cannot be changed. */
@@ -59,6 +61,7 @@ public final class LockInterceptor implements MethodInterceptor {
 		this.methods = new LockedMethods(beanFactory, mode, gates);
 		this.beans = new LockBeans(beanFactory, source);
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
+		this.suspension = new CallerSuspension(beanFactory, mode);
 		this.paths = (method) -> CallPath.DIRECT;
 		this.position = null;
 		this.reactive = Memo.of(() -> new ReactiveLocking(beanFactory.getBean(ReactiveLockTemplate.class),
@@ -72,6 +75,7 @@ public final class LockInterceptor implements MethodInterceptor {
 		this.methods = shared.methods;
 		this.beans = shared.beans;
 		this.innerAdvice = shared.innerAdvice;
+		this.suspension = shared.suspension;
 		this.paths = paths;
 		this.position = position;
 		this.reactive = shared.reactive;
@@ -95,6 +99,10 @@ public final class LockInterceptor implements MethodInterceptor {
 
 	public InnerAdviceCheck innerAdvice() {
 		return this.innerAdvice;
+	}
+
+	public CallerSuspension suspension() {
+		return this.suspension;
 	}
 
 	/**
@@ -123,6 +131,9 @@ public final class LockInterceptor implements MethodInterceptor {
 		}
 		if (this.position != null && !this.position.equals(path.lock())) {
 			return LockedCall.reach(this.position, path, (ProxyMethodInvocation) invocation);
+		}
+		if (!method.joinsTransaction()) {
+			return this.suspension.run(method, () -> call(method, invocation));
 		}
 		if (method.isReactive()) {
 			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, path));

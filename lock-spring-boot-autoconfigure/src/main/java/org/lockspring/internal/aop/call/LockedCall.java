@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,10 @@ final class LockedCall {
 	private boolean isOneTransaction() {
 		return this.path.transaction() == null && (this.method.isOnceInTransaction()
 				|| (this.path.transactional() && this.method.completion() == LockedMethod.Completion.RETURN));
+	}
+
+	List<String> keys() {
+		return Stream.concat(this.outer.stream(), this.inner.stream()).map((lock) -> lock.request().key()).toList();
 	}
 
 	/** Continue the call of an invocation at a position behind its lock. */

@@ -346,6 +346,16 @@ public record LockedMethod(Method method, Class<?> type, Class<?> returnType, Co
 		return false;
 	}
 
+	/** Return whether all locks join the transaction of the caller. */
+	public boolean joinsTransaction() {
+		for (PlannedLock lock : this.locks) {
+			if (!lock.joinTransaction()) {
+				return false;
+			}
+		}
+		return true;
+	}
+
 	/** Return whether the work is done once, or once in each period. */
 	public boolean isOnce() {
 		for (PlannedLock lock : this.locks) {

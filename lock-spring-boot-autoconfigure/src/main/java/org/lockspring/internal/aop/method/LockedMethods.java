@@ -135,7 +135,7 @@ public final class LockedMethods {
 				LockAttributes.leader(declaration.getMetaSource()),
 				PlannedOnce.of(this.attributes.resolve(subject + " once", annotation.once()), annotation, expression,
 						method, (zone) -> this.attributes.resolve(subject + " once", zone)),
-				annotation.waitTime().isBlank());
+				annotation.waitTime().isBlank(), annotation.joinTransaction());
 	}
 
 	private void checkPlaceholders(DistributedLock annotation, String subject) {

@@ -23,9 +23,10 @@ import org.lockspring.internal.aop.key.LockKeyExpression;
  * @param once how the work is done once; {@code null} if it is done whenever the lock is
  * free
  * @param defaultWait whether the annotation has no wait time
+ * @param joinTransaction whether the lock joins the transaction of its caller
  */
 public record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onBusy, @Nullable LeaderOnly leader,
-		@Nullable PlannedOnce once, boolean defaultWait) {
+		@Nullable PlannedOnce once, boolean defaultWait, boolean joinTransaction) {
 
 	/**
 	 * All callers acquire locks in this order, so that they cannot block each other. Of
@@ -46,7 +47,8 @@ public record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onB
 	}
 
 	private PlannedLock with(LockRequest request) {
-		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once, this.defaultWait);
+		return new PlannedLock(this.key, request, this.onBusy, this.leader, this.once, this.defaultWait,
+				this.joinTransaction);
 	}
 
 	public static List<LockRequest> requests(List<PlannedLock> locks) {

@@ -1,0 +1,217 @@
+package org.lockspring.databases;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Phaser;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+import com.zaxxer.hikari.HikariDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.LockLostException;
+import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.databases.Callers.Caller;
+import org.lockspring.databases.Callers.Holder;
+import org.lockspring.databases.Orders.Stock;
+import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.UsesServer;
+
+import org.springframework.dao.CannotAcquireLockException;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+/** Concurrent {@link Orders} on two instances, with JPA and locks in Redis. */
+@Tag("slow")
+@UsesServer("redis")
+class BasketTests {
+
+	private static final String TAKEOVERS = "lock.fencing.jdbc.terminate-stale-transactions=true";
+
+	@Nested
+	@UsesServer("mysql")
+	class MySql extends Contract {
+
+		MySql() {
+			super(Engine.MYSQL);
+		}
+
+		@Test
+		void byDefaultAnOldSnapshotOfTheCallerIsRefused() {
+			List<Throwable> refusals = order(shop(), 10, false, Stock::patientJoining);
+
+			assertThat(refusals).hasSize(9).hasOnlyElementsOfType(CannotAcquireLockException.class);
+			assertThat(stock()).containsExactly(-1, -1);
+		}
+
+	}
+
+	@Nested
+	@UsesServer("postgresql")
+	class Postgres extends Contract {
+
+		Postgres() {
+			super(Engine.POSTGRESQL);
+		}
+
+	}
+
+	abstract static class Contract extends DatabaseFixture {
+
+		private final List<Instance> started = new ArrayList<>();
+
+		private String namespace = UUID.randomUUID().toString();
+
+		Contract(Engine engine) {
+			super(engine);
+		}
+
+		@AfterEach
+		void stop() throws InterruptedException {
+			this.callers.finish();
+			this.started.forEach(Instance::close);
+			this.started.clear();
+			this.namespace = UUID.randomUUID().toString();
+			this.observer.update("DELETE FROM lock_fence");
+		}
+
+		@Test
+		void allOrdersAreServed() {
+			List<Instance> shop = shop();
+			ObjIntConsumer<Stock> correct = (stock, id) -> stock.correct(id, Methods.NOTHING);
+
+			assertThat(order(shop, 10, true, Stock::efficient)).isEmpty();
+			assertThat(stock()).containsExactly(-10, -10);
+			assertThat(order(shop, 10, true, correct)).isEmpty();
+			assertThat(stock()).containsExactly(-20, -20);
+			assertThat(order(shop, 10, false, correct)).isEmpty();
+			assertThat(stock()).containsExactly(-30, -30);
+			assertThat(shop).flatMap(Instance::reports).isEmpty();
+		}
+
+		@ParameterizedTest
+		@EnumSource
+		void byDefaultTheCallersKeepTheirLocksAndBlockEachOther(LockMode mode) {
+			Phaser step = new Phaser(2);
+
+			List<Throwable> refusals = order(shop(), 2, true, (stock, id) -> {
+				try {
+					if (mode == LockMode.EFFICIENCY) {
+						stock.efficientJoining(id);
+					}
+					else {
+						stock.correctJoining(id);
+					}
+				}
+				finally {
+					step.arriveAndAwaitAdvance();
+				}
+			});
+
+			assertThat(refusals).hasSize(2).hasOnlyElementsOfType(LockNotAcquiredException.class);
+			assertThat(stock()).containsExactly(-1, -1);
+		}
+
+		@ParameterizedTest
+		@ValueSource(strings = { "redis", "jdbc" })
+		void frozenHolderIsRejectedAndItsSuccessorGoesOn(String backend) {
+			Instance frozen = instance(8, backend, TAKEOVERS);
+			Instance successor = instance(8, backend, TAKEOVERS);
+			Holder holder = this.callers.hold((pause) -> place(frozen, (stock) -> stock.correct(1, pause)));
+			successor.expire("product:1");
+
+			this.callers.complete(() -> place(successor, (stock) -> stock.correct(1, Methods.NOTHING)));
+			this.callers.complete(() -> place(successor, (stock) -> stock.correct(1, Methods.NOTHING)));
+
+			holder.resumeAndFailWith(LockLostException.class);
+			assertThat(stock()).containsExactly(-2, 0);
+		}
+
+		@ParameterizedTest
+		@CsvSource({ "redis, false", "redis, true", "jdbc, false", "transaction, false" })
+		void firstCallNeedsOneConnectionBesideItsCallers(String backend, boolean takeovers) {
+			Instance instance = instance(2, backend, TAKEOVERS.replace("true", String.valueOf(takeovers)));
+
+			place(instance, (stock) -> stock.correctAtOnce(1));
+			place(instance, (stock) -> stock.correctAtOnce(1));
+
+			assertThat(stock()).containsExactly(-2, 0);
+			assertThat(instance.reports()).isEmpty();
+		}
+
+		@Test
+		void refusedCallIsNoCodeWithoutATransaction() {
+			Instance instance = instance(8, "redis", TAKEOVERS);
+			this.callers.hold((pause) -> instance.get(Stock.class).correct(1, pause));
+
+			instance.methods()
+				.now("order", () -> assertThatExceptionOfType(LockNotAcquiredException.class)
+					.isThrownBy(() -> instance.get(Stock.class).correctAtOnce(1)));
+
+			assertThat(instance.reports()).isEmpty();
+		}
+
+		List<Instance> shop() {
+			return List.of(instance(8, "redis"), instance(8, "redis"));
+		}
+
+		Instance instance(int connections, String backend, String... properties) {
+			HikariDataSource pool = Instance.pool(this.database, connections);
+			pool.setConnectionTimeout(Callers.PATIENCE.dividedBy(2).toMillis());
+			Instance instance = new Instance(pool, backend, Stream
+				.concat(Stream.of(Orders.PROPERTY, "lock.namespace=" + this.namespace, "lock.efficiency.backend=redis",
+						"lock.on-mistake=fail", "lock.intended.key-in-two-stores=*",
+						"spring.data.redis.port=" + RedisServer.shared().port()), Stream.of(properties))
+				.toArray(String[]::new));
+			this.started.add(instance);
+			return instance;
+		}
+
+		static void place(Instance instance, Consumer<Stock> work) {
+			instance.get(Orders.class)
+				.place(List.of(1), Methods.NOTHING, (id) -> work.accept(instance.get(Stock.class)));
+		}
+
+		/**
+		 * Place orders that have all read their customer before the first one locks.
+		 * @param mixed whether the baskets of the second instance are in reverse order
+		 * @return the failures
+		 */
+		List<Throwable> order(List<Instance> shop, int count, boolean mixed, ObjIntConsumer<Stock> take) {
+			Phaser read = new Phaser(count);
+			return concurrently(shop, count, mixed, (instance, basket) -> {
+				IntConsumer product = (id) -> take.accept(instance.get(Stock.class), id);
+				instance.get(Orders.class).place(basket, read::arriveAndAwaitAdvance, product);
+			});
+		}
+
+		List<Throwable> concurrently(List<Instance> shop, int count, boolean mixed,
+				BiConsumer<Instance, List<Integer>> order) {
+			List<Caller> orders = IntStream.range(0, count)
+				.mapToObj((i) -> this.callers
+					.start(() -> order.accept(shop.get(i % 2), (mixed && i % 2 == 1) ? List.of(2, 1) : List.of(1, 2))))
+				.toList();
+			return orders.stream().map(Caller::outcome).flatMap(Optional::stream).toList();
+		}
+
+		List<Integer> stock() {
+			return this.observer.queryForList("SELECT balance FROM account WHERE id < 3 ORDER BY id", Integer.class);
+		}
+
+	}
+
+}

@@ -1,0 +1,106 @@
+package org.lockspring.databases;
+
+import java.util.List;
+import java.util.function.IntConsumer;
+
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.PersistenceContext;
+import org.lockspring.LockMode;
+import org.lockspring.annotation.DistributedLock;
+
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.context.annotation.Import;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+
+/**
+ * A transactional service that calls the locked methods of another bean. The accounts 1
+ * and 2 are its products, and 5 is its customer.
+ */
+@ImportAutoConfiguration(DataRedisAutoConfiguration.class)
+@Import({ JpaAccounts.class, Orders.Stock.class })
+class Orders {
+
+	static final String PROPERTY = "spring.main.sources=" + Orders.class.getName();
+
+	@PersistenceContext
+	private EntityManager entities;
+
+	@Transactional
+	void place(List<Integer> basket, Runnable afterRead, IntConsumer take) {
+		this.entities.find(JpaAccounts.Account.class, 5);
+		afterRead.run();
+		basket.forEach(take::accept);
+	}
+
+	/** What the messages advise in place of the attribute. */
+	@Transactional
+	@DistributedLock(key = "#basket.!['product:' + #this]", mode = LockMode.CORRECTNESS, waitTime = "5m")
+	void placeLocked(List<Integer> basket, IntConsumer take) {
+		place(basket, Methods.NOTHING, take);
+	}
+
+	static class Stock {
+
+		@PersistenceContext
+		private EntityManager entities;
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "product:#{#id}", waitTime = "5m", joinTransaction = false)
+		void efficient(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "product:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "5m", joinTransaction = false)
+		void correct(int id, Runnable afterRead) {
+			take(id, afterRead);
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "product:#{#id}", mode = LockMode.CORRECTNESS, joinTransaction = false)
+		void correctAtOnce(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "product:#{#id}", waitTime = "500ms")
+		void efficientJoining(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "product:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "500ms")
+		void correctJoining(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "product:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "5m")
+		void patientJoining(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		@Transactional
+		@DistributedLock(key = "product:#{#id}", waitTime = "5m")
+		void efficientInCaller(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		@Transactional
+		@DistributedLock(key = "product:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "5m")
+		void correctInCaller(int id) {
+			take(id, Methods.NOTHING);
+		}
+
+		private void take(int id, Runnable afterRead) {
+			JpaAccounts.Account product = this.entities.find(JpaAccounts.Account.class, id);
+			afterRead.run();
+			product.balance--;
+			this.entities.flush();
+		}
+
+	}
+
+}
