@@ -24,7 +24,6 @@ import org.lockspring.internal.base.lease.FailureListener;
 import org.lockspring.internal.base.lease.LocalTransactions;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.line.Rules;
-import org.lockspring.internal.base.report.LazyResults;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.thread.RenewalThreads;
 
@@ -43,6 +42,8 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	private final Sections sections;
 
 	private final DefaultWaits waits;
+
+	private final ResultCheck results;
 
 	private final Owners owners;
 
@@ -98,6 +99,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		this.engine = new LockEngine(lines, scheduler, settings, all, losses, Reporter.among(() -> all));
 		this.sections = new Sections(this.engine);
 		this.waits = new DefaultWaits(this.engine);
+		this.results = new ResultCheck(this.engine.reporter());
 		this.held = new HeldLocks(backends, settings);
 		this.local = this.engine.participants(LocalTransactions.class).findFirst().orElse(null);
 		this.transactions = (backends.transactions() != null)
@@ -129,7 +131,8 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		try {
 			if (inTransactions != null
 					&& requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
-				return checked(executeInTransaction(inTransactions, requests, callback), requests, callback);
+				return this.results.check(executeInTransaction(inTransactions, requests, callback), requests.get(0),
+						callback);
 			}
 			LockCallback<T, E> work = (this.local != null && LocalCallback.isNeeded(requests))
 					? new LocalCallback<>(this.local, callback) : callback;
@@ -137,19 +140,11 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			section.use();
 			T result = section.call(work);
 			section.leave(null);
-			return checked(result, requests, callback);
+			return this.results.check(result, requests.get(0), callback);
 		}
 		catch (RuntimeException ex) {
 			throw failed(ex);
 		}
-	}
-
-	/** The result of a locked method is checked at startup. */
-	private <T extends @Nullable Object> T checked(T result, List<LockRequest> requests, LockCallback<?, ?> callback) {
-		if (result != null && !(callback instanceof MethodCallback<?, ?>)) {
-			LazyResults.checkValue(TokenUse.origin(requests.get(0)), result, this.engine.reporter());
-		}
-		return result;
 	}
 
 	private RuntimeException failed(RuntimeException failure) {
@@ -196,6 +191,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			Throwable reason = failure;
 			try {
 				section.leave((failure != null) ? LockLines.cause(failure) : null);
+				this.results.check(value, requests.get(0), callback);
 			}
 			catch (RuntimeException | Error ex) {
 				reason = ex;

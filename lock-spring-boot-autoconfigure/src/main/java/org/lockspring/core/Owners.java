@@ -100,4 +100,8 @@ final class Owners implements Supplier<String> {
 
 	}
 
+	static boolean isOfGate(LockRequest request) {
+		return GATES.stream().anyMatch((gate) -> gate.contains(request));
+	}
+
 }

@@ -1,57 +1,128 @@
 package org.lockspring.internal.base.report;
 
 import java.lang.reflect.ParameterizedType;
-import java.util.Enumeration;
-import java.util.Iterator;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.LinkedList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.Spliterator;
-import java.util.stream.BaseStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.base.report.LazyKind.Match;
 
 import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Reports a result that can do its work after the lock has ended. */
 public final class LazyResults {
 
-	private static final List<Class<?>> TYPES = List.of(BaseStream.class, Iterator.class, Spliterator.class,
-			Enumeration.class);
+	private static final Log logger = LogFactory.getLog(LazyResults.class);
 
-	private static final Set<String> OPTIONAL_TYPES = Set.of("kotlin.sequences.Sequence",
-			"org.apache.ibatis.cursor.Cursor");
+	/** Any other collection may be a view, which a look at its elements would load. */
+	private static final Set<Class<?>> PLAIN_COLLECTIONS = Set.of(ArrayList.class, LinkedList.class, HashSet.class,
+			LinkedHashSet.class, Arrays.class, List.of().getClass().getNestHost());
+
+	/** A collection may contain itself. */
+	private static final int MAX_DEPTH = 3;
 
 	private LazyResults() {
 	}
 
 	/** Check the declared result of a method, also inside a future or another wrapper. */
 	public static void check(String method, ResolvableType result, Reporter reporter) {
+		findDeclared(result, false).forEach((match) -> reporter.report(match.kind().report(method, match.type())));
+	}
+
+	/**
+	 * The lock follows a publisher that a method declares, but none inside a wrapper.
+	 * Only its value tells whether a future is finished.
+	 */
+	private static Stream<Match> findDeclared(ResolvableType result, boolean wrapped) {
 		Class<?> type = result.resolve(Object.class);
-		if (OPTIONAL_TYPES.contains(type.getName()) || TYPES.stream().anyMatch((lazy) -> lazy.isAssignableFrom(type))) {
-			report(method, type, reporter);
+		return LazyKind.of(type)
+			.map(Match::kind)
+			.filter((kind) -> kind == LazyKind.ELEMENTS || (wrapped && kind == LazyKind.PUBLISHER))
+			.map((kind) -> Stream.of(new Match(kind, type)))
+			.orElseGet(() -> (result.getType() instanceof ParameterizedType)
+					? Stream.of(result.getGenerics()).flatMap((part) -> findDeclared(part, true)) : Stream.empty());
+	}
+
+	/**
+	 * Check the value that a critical section has produced. Neither changes it, nor
+	 * waits.
+	 * @param declared its declared type, which startup has checked
+	 * @return the report, if its work may still be to come
+	 */
+	public static Optional<Report> checkValue(String caller, @Nullable Object result,
+			Supplier<ResolvableType> declared) {
+		try {
+			return find(result, 0).filter((match) -> findDeclared(declared.get(), false).findAny().isEmpty())
+				.map((match) -> match.kind().report(caller.isEmpty() ? "LockTemplate" : caller, match.type()));
 		}
-		else if (result.getType() instanceof ParameterizedType) {
-			Stream.of(result.getGenerics()).forEach((part) -> check(method, part, reporter));
+		catch (RuntimeException ex) {
+			// Another thread may be changing a collection
+			logger.debug("The result of a critical section cannot be checked", ex);
+			return Optional.empty();
 		}
 	}
 
-	/** Check what a callback has returned. */
-	public static void checkValue(String caller, @Nullable Object result, Reporter reporter) {
-		for (Class<?> type : TYPES) {
-			if (type.isInstance(result)) {
-				report(caller.isEmpty() ? "LockTemplate" : caller, (result instanceof Stream<?>) ? Stream.class : type,
-						reporter);
+	private static Optional<Match> find(@Nullable Object value, int depth) {
+		if (value == null || depth > MAX_DEPTH) {
+			return Optional.empty();
+		}
+		Optional<Match> match = LazyKind.of(value.getClass());
+		if (match.isPresent() && (match.get().kind() != LazyKind.FUTURE || !isFinished(value))) {
+			return match;
+		}
+		for (Object part : parts(value)) {
+			Optional<Match> found = find(part, depth + 1);
+			// The first element stands for the others, unless it is a finished future
+			if (found.isPresent() || part == null || LazyKind.of(part.getClass()).isEmpty()) {
+				return found;
 			}
 		}
+		return Optional.empty();
 	}
 
-	/** Not certain, because the elements may be complete. */
-	private static void report(String subject, Class<?> type, Reporter reporter) {
-		reporter.suspect(Risk.LAZY_RESULT, subject,
-				"it returns a lazy %s. What that reads or writes when the caller consumes it runs without the lock"
-					.formatted(type.getSimpleName()),
-				"Collect the elements under the lock, and return a List");
+	private static boolean isFinished(Object future) {
+		if (future instanceof CompletionStage<?> stage) {
+			return stage.toCompletableFuture().isDone();
+		}
+		if (future instanceof Future<?> plain) {
+			return plain.isDone();
+		}
+		// Kotlin is optional
+		return LazyKind.supertypes(future.getClass())
+			.filter((type) -> type.getName().equals("kotlinx.coroutines.Job"))
+			.anyMatch((job) -> Boolean.TRUE
+				.equals(ReflectionUtils.invokeMethod(ClassUtils.getMethod(job, "isCompleted"), future)));
+	}
+
+	private static Collection<?> parts(Object value) {
+		if (value instanceof Optional<?> optional) {
+			return optional.stream().toList();
+		}
+		if (value instanceof CompletionStage<?> stage) {
+			CompletableFuture<?> finished = stage.toCompletableFuture();
+			return finished.isCompletedExceptionally() ? List.of() : Stream.ofNullable(finished.getNow(null)).toList();
+		}
+		if (value instanceof Object[] array) {
+			return Arrays.asList(array);
+		}
+		return (value instanceof Collection<?> elements && PLAIN_COLLECTIONS.contains(value.getClass().getNestHost()))
+				? elements : List.of();
 	}
 
 }

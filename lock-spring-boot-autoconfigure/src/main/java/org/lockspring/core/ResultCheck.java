@@ -1,0 +1,24 @@
+package org.lockspring.core;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRequest;
+import org.lockspring.internal.base.report.LazyResults;
+import org.lockspring.internal.base.report.Reporter;
+
+import org.springframework.core.ResolvableType;
+
+/** Reports the result of a critical section if its work may outlive the lock. */
+record ResultCheck(Reporter reporter) {
+
+	<T extends @Nullable Object> T check(T result, LockRequest request, LockCallback<?, ?> callback) {
+		LazyResults
+			.checkValue(TokenUse.origin(request), result,
+					() -> (callback instanceof MethodCallback<?, ?> call)
+							? ResolvableType.forMethodReturnType(call.method(), call.type()) : ResolvableType.NONE)
+			// A gate protects no data
+			.filter((report) -> !Owners.isOfGate(request))
+			.ifPresent((report) -> this.reporter.report(report.underLock(request.key())));
+		return result;
+	}
+
+}
