@@ -17,6 +17,7 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.base.jdbc.JdbcIsolationProbe;
 import org.lockspring.internal.base.jdbc.JdbcWriteProbe;
 import org.lockspring.internal.base.jdbc.ReplicaReads;
 import org.lockspring.internal.base.jdbc.TerminationSettings;
@@ -295,6 +296,11 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 		@Bean
 		JdbcWriteProbe distributedLockWriteProbe(ObjectProvider<LockTables> tables) {
 			return new JdbcWriteProbe(tables::getObject);
+		}
+
+		@Bean
+		JdbcIsolationProbe distributedLockIsolationProbe() {
+			return new JdbcIsolationProbe();
 		}
 
 	}

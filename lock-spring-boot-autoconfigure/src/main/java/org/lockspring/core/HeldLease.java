@@ -91,7 +91,7 @@ final class HeldLease
 		this.name = name;
 		this.entry = entry;
 		this.token = token;
-		this.tokenUse = new TokenUse(engine.reporter());
+		this.tokenUse = new TokenUse(engine.reporter(), engine.participants());
 		this.thread = thread;
 
 		this.loss = new LeaseLoss(engine, request, name, token, acquiredAt, (event, executor) -> {

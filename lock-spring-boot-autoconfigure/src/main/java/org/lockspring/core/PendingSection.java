@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
@@ -195,12 +196,17 @@ final class PendingSection {
 			startOver();
 		}
 		else {
-			Throwable refusal = waiter.refusal();
+			Throwable refusal = waiter.refusal(this::kept);
 			if (!runsWithout(refusal)) {
 				this.sections.reportRefused(this.current, refusal);
 			}
 			refuse(refusal, false);
 		}
+	}
+
+	private Stream<? extends LockLease> kept() {
+		return Stream.concat(BusyAdvice.keptBy(this.sections.engine().participants()),
+				Stream.ofNullable(this.caller.transaction()).flatMap(SectionCaller.Transaction::allKept));
 	}
 
 	private void startOver() {

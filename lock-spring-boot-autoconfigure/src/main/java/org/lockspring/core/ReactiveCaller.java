@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
@@ -81,6 +82,11 @@ final class ReactiveCaller extends AsyncCaller {
 		@Override
 		public Collection<HeldLease> kept(LockRequest request) {
 			return this.leases.prepare(request);
+		}
+
+		@Override
+		public Stream<HeldLease> allKept() {
+			return this.leases.all();
 		}
 
 		@Override

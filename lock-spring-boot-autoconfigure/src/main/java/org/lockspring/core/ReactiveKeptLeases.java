@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
@@ -60,11 +61,11 @@ final class ReactiveKeptLeases {
 		Duration waitTime = Objects.requireNonNull(request.waitTime());
 		Duration left = waitTime.minus(elapsed);
 		return Mono.fromFuture(turn, true)
-			.timeout(Mono.fromFuture(() -> Timeouts.after(left)),
-					Mono.error(() -> new LockNotAcquiredException(
-							"Lock %s was not obtained within %d ms: held by a concurrent branch of the same transaction"
-								.formatted(request.description(), waitTime.toMillis()),
-							request.key(), null, request.busyMessage())));
+			.timeout(Mono.fromFuture(() -> Timeouts.after(left)), Mono.error(() -> new LockNotAcquiredException(
+					"Lock %s was not obtained within %d ms: held by a concurrent branch of the same transaction%s"
+						.formatted(request.description(), waitTime.toMillis(),
+								waitTime.isZero() ? BusyAdvice.WAIT : ""),
+					request.key(), null, request.busyMessage())));
 	}
 
 	/** Queue for all keys at once, so that two branches cannot wait for each other. */
@@ -112,6 +113,10 @@ final class ReactiveKeptLeases {
 		if (!transaction.keep(Mono.fromRunnable(() -> this.conflicts.remove(key)))) {
 			this.conflicts.remove(key);
 		}
+	}
+
+	Stream<HeldLease> all() {
+		return this.leases.values().stream().flatMap(Set::stream);
 	}
 
 	private Set<HeldLease> of(String key) {

@@ -6,6 +6,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
@@ -66,6 +67,8 @@ abstract class SectionCaller implements Executor {
 
 		/** Return the kept leases that can serve a request. */
 		Collection<HeldLease> kept(LockRequest request);
+
+		Stream<HeldLease> allKept();
 
 		/** Take part in a lease that the caller has re-entered. */
 		void reenter(HeldLease lease);

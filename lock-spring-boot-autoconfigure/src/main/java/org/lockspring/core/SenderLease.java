@@ -37,7 +37,7 @@ final class SenderLease implements ManagedLease, WatchedLease {
 
 	SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants,
 			Reporter reporter) {
-		this.tokenUse = new TokenUse(reporter);
+		this.tokenUse = new TokenUse(reporter, participants);
 		this.participants = participants;
 		this.request = LockRequest.of(key).withMode(LockMode.CORRECTNESS);
 		this.name = name;

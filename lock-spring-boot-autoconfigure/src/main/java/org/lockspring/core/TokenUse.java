@@ -1,9 +1,11 @@
 package org.lockspring.core;
 
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.base.lease.CompletedCaller;
 import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
@@ -11,7 +13,14 @@ import org.lockspring.internal.base.report.Risk;
 /** What the fencing token of one lease has protected. */
 final class TokenUse {
 
+	private static final String REMEDY = "Use Spring's @Transactional, also in place of @DSTransactional or a commit by hand, or send "
+			+ "CurrentLock.fencingToken() to the resource and let it refuse older tokens. Only for "
+			+ "statements outside of any transaction, set lock.fencing.jdbc.auto-commit=true. If a "
+			+ "duplicate run does no harm, use mode = EFFICIENCY";
+
 	private final Reporter reporter;
+
+	private final List<? extends LeaseParticipant> participants;
 
 	private final AtomicLong uses = new AtomicLong();
 
@@ -21,8 +30,9 @@ final class TokenUse {
 
 	private volatile boolean fenced;
 
-	TokenUse(Reporter reporter) {
+	TokenUse(Reporter reporter, List<? extends LeaseParticipant> participants) {
 		this.reporter = reporter;
+		this.participants = participants;
 	}
 
 	/** Return the locked method or the name of a request; empty if there is neither. */
@@ -79,13 +89,12 @@ final class TokenUse {
 	/** Not certain, because the call may have had nothing to write. */
 	void reportUnused(LockRequest request) {
 		String origin = origin(request);
+		boolean inCallback = this.participants.stream()
+			.anyMatch((participant) -> participant instanceof CompletedCaller caller && caller.isInCallback());
 		this.reporter.report(new Report(Risk.UNUSED_TOKEN, false, origin.isEmpty() ? "A lock" : origin,
 				"it has mode = CORRECTNESS, but this call had no fenced transaction and did not read its fencing "
 						+ "token. If it writes, a holder that has stalled can still write",
-				"Use Spring's @Transactional, also in place of @DSTransactional or a commit by hand, or send "
-						+ "CurrentLock.fencingToken() to the resource and let it refuse older tokens. Only for "
-						+ "statements outside of any transaction, set lock.fencing.jdbc.auto-commit=true. If a "
-						+ "duplicate run does no harm, use mode = EFFICIENCY")
+				inCallback ? CompletedCaller.REMEDY : REMEDY)
 			.named(origin)
 			.underLock(request.key()));
 	}

@@ -125,6 +125,9 @@ final class TransactionSections {
 		}
 		catch (Throwable ex) {
 			end = outcome(ex, acquired.get());
+			if (end == LeaseEvent.BUSY && ex.getClass() == LockNotAcquiredException.class) {
+				throw advise((LockNotAcquiredException) ex, requests.values());
+			}
 			throw (ex instanceof RuntimeException failure && !leases.isEmpty()) ? leases.get(0).outcome(failure, 0)
 					: ex;
 		}
@@ -133,6 +136,16 @@ final class TransactionSections {
 			LeaseEvent event = end;
 			observers.forEach((observer) -> observer.accept(event));
 		}
+	}
+
+	private LockNotAcquiredException advise(LockNotAcquiredException busy, Collection<LockRequest> requests) {
+		return requests.stream()
+			.filter((request) -> request.key().equals(busy.getKey()))
+			.findFirst()
+			.map((request) -> new LockNotAcquiredException(
+					busy.getMessage() + BusyAdvice.of(request, () -> BusyAdvice.keptBy(this.participants)),
+					request.key(), busy.getHolder(), Objects.requireNonNullElse(busy.getBusyMessage(), "")))
+			.orElse(busy);
 	}
 
 	private static LeaseEvent outcome(Throwable failure, boolean acquired) {

@@ -4,10 +4,12 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.CurrentLock;
 import org.lockspring.LockHolder;
+import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -164,11 +166,12 @@ final class Waiter implements LockLines.Waiting {
 	/**
 	 * Return why the caller was refused, with the stack of the calling thread instead of
 	 * that of the store's client.
+	 * @param kept the leases that the caller's transactions keep
 	 */
-	Throwable refusal() {
+	Throwable refusal(Supplier<Stream<? extends LockLease>> kept) {
 		Throwable reason = this.failure;
 		if (reason == null) {
-			return busy();
+			return busy(kept);
 		}
 		if (reason instanceof LockUnavailableException unavailable) {
 			return new LockUnavailableException(String.valueOf(reason.getMessage()), reason, unavailable.isRetryable());
@@ -177,17 +180,12 @@ final class Waiter implements LockLines.Waiting {
 				"Lock %s could not be acquired: %s".formatted(this.request.description(), reason), reason, false);
 	}
 
-	private LockNotAcquiredException busy() {
-		String key = this.request.key();
-		String hint = !CurrentLock.isHeld(key) ? ""
-				: (CurrentLock.lease(key) instanceof SenderLease)
-						? ". The sender of this request or message holds it, which is enough: do not acquire it again"
-						: ". This thread has acquired the lock itself and has not closed the lease. "
-								+ "Run code that belongs to that lease with CurrentLock.with(lease, ...)";
+	private LockNotAcquiredException busy(Supplier<Stream<? extends LockLease>> kept) {
 		return new LockNotAcquiredException(
 				"Lock %s was not obtained within %d ms: held %s%s".formatted(this.request.description(),
-						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(this.holder), hint),
-				key, this.holder, this.request.busyMessage());
+						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(this.holder),
+						BusyAdvice.of(this.request, kept)),
+				this.request.key(), this.holder, this.request.busyMessage());
 	}
 
 	private enum State {

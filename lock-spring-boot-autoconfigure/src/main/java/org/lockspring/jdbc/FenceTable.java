@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 
 import org.lockspring.fencing.InnerCommits;
-import org.lockspring.internal.base.failure.TransactionConflict;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDialect;
@@ -142,8 +141,8 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
 		if (!claim.isCurrent(snapshot, newest)) {
 			throw new TransactionConflictException(("The transaction has read data before it claimed '%s', and another "
-					+ "holder has changed data since. %s")
-				.formatted(claim.resource(), TransactionConflict.REMEDY));
+					+ "holder has changed data since")
+				.formatted(claim.resource()));
 		}
 	}
 

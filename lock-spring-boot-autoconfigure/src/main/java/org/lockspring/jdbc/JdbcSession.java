@@ -342,7 +342,7 @@ final class JdbcSession implements TransactionSession {
 			return new QueryTimeoutException(message, ex);
 		}
 		if (inTransaction && error == SqlError.CONFLICT) {
-			return new TransactionConflictException(message + ". " + TransactionConflict.REMEDY, ex);
+			return new TransactionConflictException(message, TransactionConflict.REMEDY, ex);
 		}
 		return switch (error) {
 			case BLOCKED -> new RowBlockedException(message, ex);

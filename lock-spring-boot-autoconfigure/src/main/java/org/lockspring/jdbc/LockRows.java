@@ -10,7 +10,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.base.failure.TransactionConflict;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.RowLock;
@@ -93,8 +92,7 @@ final class LockRows {
 			found = this.dialect.lock(this.session, SqlText.ROW_SELECT, row);
 		}
 		if (found.isEmpty()) {
-			throw new TransactionConflictException(
-					"The row of the lock is newer than the transaction's snapshot. " + TransactionConflict.REMEDY);
+			throw new TransactionConflictException("The row of the lock is newer than the transaction's snapshot");
 		}
 		if (found.get(0).number(0) != 0) {
 			known.add(name);
@@ -137,8 +135,7 @@ final class LockRows {
 		}
 		if (checked && row.token() != 0 && !isLocked(row.name(), row.token())) {
 			throw new TransactionConflictException(
-					"Another holder has changed data since the transaction's first read. "
-							+ TransactionConflict.REMEDY);
+					"Another holder has changed data since the transaction's first read");
 		}
 		if (row.token() == Long.MAX_VALUE) {
 			throw new DataIntegrityViolationException("Overflow",

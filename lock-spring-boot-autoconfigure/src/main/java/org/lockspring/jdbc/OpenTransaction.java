@@ -9,6 +9,7 @@ import java.util.Optional;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.base.jdbc.JdbcIsolationProbe;
 import org.lockspring.internal.base.jdbc.LostTransactions;
 import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.base.transaction.TransactionState;
@@ -105,15 +106,7 @@ final class OpenTransaction {
 
 	/** Return whether the current transaction is known to be above READ COMMITTED. */
 	static boolean keepsSnapshot(Connection connection) {
-		Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
-		try {
-			return ((declared != null) ? declared
-					: connection.getTransactionIsolation()) >= Connection.TRANSACTION_REPEATABLE_READ;
-		}
-		catch (SQLException ex) {
-			LostTransactions.failed(connection, ex);
-			return false; // PostgreSQL answers nothing after an error
-		}
+		return JdbcIsolationProbe.keepsSnapshot(connection).orElse(false);
 	}
 
 	/** Return the time until the transaction's timeout, in whole seconds. */

@@ -20,7 +20,6 @@ import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
 import org.lockspring.internal.base.cleanup.RowFilter;
 import org.lockspring.internal.base.cleanup.TableCleanup;
-import org.lockspring.internal.base.failure.TransactionConflict;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
@@ -154,7 +153,7 @@ record RunTable(JdbcSession session) {
 			.map(RunTable::otherRun)
 			.orElseThrow(
 					() -> new TransactionConflictException("Another caller has recorded a run of this 'once' method "
-							+ "after the transaction took its snapshot. " + TransactionConflict.REMEDY));
+							+ "after the transaction took its snapshot"));
 	}
 
 	private static LockRun otherRun(SqlRow row) {

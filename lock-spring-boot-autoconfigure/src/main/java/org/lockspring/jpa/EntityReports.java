@@ -4,9 +4,11 @@ import org.hibernate.engine.spi.EntityEntry;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.base.lease.CompletedCaller;
 import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionState;
 
 /**
  * The messages of a lock about entities.
@@ -39,7 +41,8 @@ record EntityReports(String key, LockMode mode, @Nullable Reporter reporter) {
 		suspect(Risk.UNWRITTEN_ENTITY, entity,
 				"a lock ends, and no transaction has written this entity, which was changed under it. If a later "
 						+ "transaction of the same request writes it, it overwrites what others have changed",
-				"Make the locked method @Transactional, or save the entity in it");
+				TransactionState.isCompleted() ? CompletedCaller.REMEDY
+						: "Make the locked method @Transactional, or save the entity in it");
 	}
 
 	void overwriting(String attribute) {

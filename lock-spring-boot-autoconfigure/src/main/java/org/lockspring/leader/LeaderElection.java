@@ -23,6 +23,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.base.lease.LeaderKeys;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ApplicationEventPublisher;
@@ -150,7 +151,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 
 	LeaderElection(LockRequest request, LockTemplate template, ApplicationEventPublisher events, LeaderTimer timer) {
 		this.name = request.key();
-		String key = "leader:" + this.name;
+		String key = LeaderKeys.of(this.name);
 		this.request = LockRequest.of(key)
 			.withName(key)
 			.withCaller("LeaderElection")

@@ -211,10 +211,9 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 			if (ex.getCode() == WRITE_CONFLICT) {
 				throw new TransactionConflictException(
 						("MongoDB has aborted the transaction, because another holder of "
-								+ "'%s' has an open transaction, or has claimed since this one first read data. Run the "
-								+ "transaction again, or acquire the lock before it begins")
+								+ "'%s' has an open transaction, or has claimed since this one first read data")
 							.formatted(resource),
-						ex);
+						"Run the transaction again, or acquire the lock before it begins", ex);
 			}
 			throw unavailable("claim '" + resource + "'", ex);
 		}

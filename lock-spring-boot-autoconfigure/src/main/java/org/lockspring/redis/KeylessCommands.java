@@ -41,6 +41,11 @@ final class KeylessCommands {
 		return known;
 	}
 
+	/** Return whether the probe has ever reached Redis. */
+	boolean wasAnswered() {
+		return this.dropped != null;
+	}
+
 	/** Return whether {@code PING} gets a response, and then {@code TIME} gets none. */
 	private boolean dropsTime() {
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {

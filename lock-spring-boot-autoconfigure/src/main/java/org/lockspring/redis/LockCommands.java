@@ -43,6 +43,8 @@ class LockCommands {
 
 	private final StoppedFactory stopped;
 
+	private volatile boolean answered;
+
 	LockCommands(RedisConnectionFactory connectionFactory) {
 		this.connectionFactory = connectionFactory;
 		this.stopped = new StoppedFactory(connectionFactory);
@@ -50,6 +52,11 @@ class LockCommands {
 
 	final StoppedFactory stopped() {
 		return this.stopped;
+	}
+
+	/** Return whether Redis has ever responded to a command. */
+	final boolean wasAnswered() {
+		return this.answered;
 	}
 
 	static LockCommands create(RedisConnectionFactory connectionFactory) {
@@ -125,6 +132,9 @@ class LockCommands {
 			sent = CompletableFuture.failedFuture(ex);
 		}
 		return sent.whenComplete((answer, ex) -> {
+			if (!this.answered && (ex == null || RedisFailure.ANSWERED.isIn(ex))) {
+				this.answered = true;
+			}
 			if (ex != null) {
 				failed(ex);
 			}

@@ -58,6 +58,8 @@ public final class RedisLockBackend
 
 	private final LockCommands commands;
 
+	private final KeylessCommands keyless;
+
 	private final RedisAssumptions assumptions;
 
 	private final String fenceRetention;
@@ -83,10 +85,10 @@ public final class RedisLockBackend
 			Duration linger) {
 		this.connectionFactory = connectionFactory;
 		this.commands = LockCommands.create(connectionFactory);
-		KeylessCommands keyless = new KeylessCommands(connectionFactory);
-		this.assumptions = new RedisAssumptions(connectionFactory, keyless, fenceRetention);
+		this.keyless = new KeylessCommands(connectionFactory);
+		this.assumptions = new RedisAssumptions(connectionFactory, this.keyless, fenceRetention);
 		this.fenceRetention = Long.toString(fenceRetention.toMillis());
-		this.channels = new ReleaseChannels(connectionFactory, keyless, address, linger);
+		this.channels = new ReleaseChannels(connectionFactory, this.keyless, address, linger);
 		boolean clustered = (connectionFactory instanceof LettuceConnectionFactory lettuce && lettuce.isClusterAware())
 				|| (connectionFactory instanceof JedisConnectionFactory jedis && jedis.isRedisClusterAware());
 		this.renewals = new BatchRenewals(this.commands, clustered);
@@ -171,7 +173,16 @@ public final class RedisLockBackend
 		if (RedisFailure.ANSWERED.isIn(ex)) {
 			return new Acquisition.Refused(reason);
 		}
-		throw reason;
+		throw adviseTests(reason);
+	}
+
+	/** An outage in production must not suggest to turn the locks off. */
+	private LockUnavailableException adviseTests(LockUnavailableException failure) {
+		return (this.commands.wasAnswered() || this.keyless.wasAnswered() || !failure.isRetryable()) ? failure
+				: new LockUnavailableException(
+						failure.getMessage()
+								+ ". The locks have never reached it: in a test without Redis, set lock.enabled=false",
+						failure.getCause(), true);
 	}
 
 	@Override
@@ -252,10 +263,11 @@ public final class RedisLockBackend
 		}
 		catch (RuntimeException ex) {
 			String remedy = RedisFailure.remedy(ex);
-			throw new LockUnavailableException("The lock holders cannot be read: Redis at %s did not respond: %s. %s"
-				.formatted(this.channels.address(), RedisFailure.describe(ex),
-						(remedy != null) ? remedy : RedisFailure.advice(ex)),
-					ex, remedy == null);
+			throw adviseTests(
+					new LockUnavailableException("The lock holders cannot be read: Redis at %s did not respond: %s. %s"
+						.formatted(this.channels.address(), RedisFailure.describe(ex),
+								(remedy != null) ? remedy : RedisFailure.advice(ex)),
+							ex, remedy == null));
 		}
 	}
 

@@ -9,16 +9,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.lease.OccupiedLease;
 import org.lockspring.internal.base.lease.PendingChecks;
-import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
 import org.lockspring.internal.base.transaction.TestTransactions;
-import org.lockspring.internal.base.transaction.TransactionReports;
 import org.lockspring.internal.base.transaction.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -26,7 +23,6 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Keeps a lock that was acquired or entered inside an open transaction until the
@@ -47,6 +43,8 @@ public final class DeferredRelease
 
 	private final Reporter reporter = new Reporter();
 
+	private JoinAdvice advice = JoinAdvice.NONE;
+
 	/** Create a participant that no transaction uses yet. */
 	public DeferredRelease() {
 	}
@@ -54,6 +52,14 @@ public final class DeferredRelease
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.reporter.join(beanFactory);
+		this.advice = JoinAdvice.of(beanFactory);
+	}
+
+	@Override
+	public void acquiring(LockRequest request) {
+		if (TransactionState.isOpen()) {
+			KeptLocks.current().ifPresent(KeptLocks::acquiring);
+		}
 	}
 
 	@Override
@@ -82,27 +88,8 @@ public final class DeferredRelease
 			.stream()
 			.filter((each) -> !each.ofTest)
 			.findFirst()
-			.ifPresent((each) -> reportKept(lease, each.transaction));
+			.ifPresent((each) -> each.risks.kept(lease, this.advice.needNotJoin(lease)));
 		return true;
-	}
-
-	private void reportKept(ManagedLease lease, @Nullable String transaction) {
-		String problem = "a lock ends inside the open transaction, and is kept until that completes. Callers that wait for it "
-				+ "also occupy their connections: they can use up the connection pool, so the holder of "
-				+ "the lock finds no connection";
-		String remedy = "Acquire the lock outside the transaction";
-		// In CORRECTNESS, the claim refuses an old snapshot
-		if (lease.mode() == LockMode.EFFICIENCY) {
-			problem = "an EFFICIENCY lock does not prevent stale reads in a transaction that began before it. At "
-					+ "REPEATABLE READ, the default of MySQL and MariaDB, a transaction that has already read keeps its "
-					+ "old snapshot, so it can overwrite the previous holder's update. In addition, " + problem;
-			remedy += ", before it begins. To prevent only the stale read, use READ COMMITTED and read the data under "
-					+ "the lock, or use mode = CORRECTNESS, which refuses an old snapshot";
-		}
-		String subject = TransactionReports.subject(transaction);
-		this.reporter
-			.report(new Report(Risk.LOCK_INSIDE_TRANSACTION, false, subject, problem, remedy).named(transaction)
-				.underLock(lease.key()));
 	}
 
 	@Override
@@ -130,11 +117,17 @@ public final class DeferredRelease
 		// The application has registered its own callbacks by now
 		PendingReleases.current().ifPresent(PendingReleases::postpone);
 		PendingChecks.run();
+		if (transaction.isNewTransaction() && !ofThisThread().isEmpty()) {
+			KeptLocks.current().ifPresent((risks) -> risks.committing(transaction, this.advice));
+		}
 	}
 
 	@Override
 	public void beforeRollback(TransactionExecution transaction) {
 		PendingReleases.current().ifPresent(PendingReleases::postpone);
+		if (transaction.isNewTransaction() && !ofThisThread().isEmpty()) {
+			KeptLocks.current().ifPresent(KeptLocks::rollingBack);
+		}
 	}
 
 	private void register(ManagedLease lease) {
@@ -163,6 +156,7 @@ public final class DeferredRelease
 			return (others == null) ? null : new Users(others, present.release());
 		});
 		Optional.ofNullable(release.get()).ifPresent(Runnable::run);
+		completed.risks.ended().ifPresent(this.reporter::report);
 	}
 
 	private static List<TransactionLease> concat(List<TransactionLease> first, List<TransactionLease> second) {
@@ -191,7 +185,7 @@ public final class DeferredRelease
 
 		private final Thread thread = Thread.currentThread();
 
-		private final @Nullable String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
+		private final KeptLocks risks = KeptLocks.current().orElseThrow();
 
 		/** The application does not have a test's transaction in production. */
 		private final boolean ofTest = TestTransactions.isCurrent();

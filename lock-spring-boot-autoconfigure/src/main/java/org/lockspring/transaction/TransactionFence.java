@@ -113,6 +113,8 @@ public final class TransactionFence
 
 	private UnfencedTransactions unfenced = new UnfencedTransactions(this.reporter, Optional::empty);
 
+	private JoinAdvice advice = JoinAdvice.NONE;
+
 	/**
 	 * Create a fence that never leaves the first claim to the transaction.
 	 * @param guards supplies the guards when the first lease with a token is acquired
@@ -145,6 +147,7 @@ public final class TransactionFence
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.reporter.join(beanFactory);
+		this.advice = JoinAdvice.of(beanFactory);
 		this.unfenced = new UnfencedTransactions(this.reporter,
 				SingletonSupplier.of(() -> beanFactory.getBeanProvider(WriteProbe.class).stream().findFirst()));
 	}
@@ -455,8 +458,8 @@ public final class TransactionFence
 			if (transaction == null) {
 				fenced.end(false);
 				if (ex instanceof TransactionConflict) {
-					fenced.refuse(ex);
 					FencedLeases.refused(fenced, lease);
+					throw fenced.refuse(this.advice.explain(ex, lease));
 				}
 				throw ex;
 			}

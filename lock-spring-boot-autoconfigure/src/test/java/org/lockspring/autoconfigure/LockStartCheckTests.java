@@ -212,7 +212,8 @@ class LockStartCheckTests {
 					.asString()
 					.contains(" INFO ")
 					.endsWith("Locks in namespace 'shop': EFFICIENCY in 'redis', CORRECTNESS in 'redis'. "
-							+ "Fenced under CORRECTNESS: JDBC transactions");
+							+ "Fenced under CORRECTNESS: JDBC transactions. Only applications of this name share these "
+							+ "locks: to share them with others, set the same lock.namespace in all");
 				assertThat(assumptions.unmet()).isEmpty();
 				assertThat(assumptions.latest()).filteredOn((result) -> result.finding() == Finding.VIOLATED)
 					.singleElement()

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
+import org.lockspring.RetryableLockFailures;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.databases.Orders.Stock;
@@ -42,6 +43,8 @@ class BasketTests {
 
 	private static final String TAKEOVERS = "lock.fencing.jdbc.terminate-stale-transactions=true";
 
+	private static final String ATTRIBUTE = "Set joinTransaction = false on the lock of Orders.Stock#";
+
 	@Nested
 	@UsesServer("mysql")
 	class MySql extends Contract {
@@ -54,8 +57,19 @@ class BasketTests {
 		void byDefaultAnOldSnapshotOfTheCallerIsRefused() {
 			List<Throwable> refusals = order(shop(), 10, false, Stock::patientJoining);
 
-			assertThat(refusals).hasSize(9).hasOnlyElementsOfType(CannotAcquireLockException.class);
+			assertThat(refusals).hasSize(9)
+				.hasOnlyElementsOfType(CannotAcquireLockException.class)
+				.allSatisfy((refusal) -> assertThat(refusal).matches(new RetryableLockFailures())
+					.hasMessageContaining(ATTRIBUTE + "patientJoining")
+					.hasMessageNotContaining("READ COMMITTED"));
 			assertThat(stock()).containsExactly(-1, -1);
+		}
+
+		@Test
+		void methodWithoutItsOwnTransactionIsNotAdvisedTheAttribute() {
+			assertThat(order(shop(), 2, false, Stock::correctInCaller)).singleElement()
+				.satisfies((refusal) -> assertThat(refusal).hasMessageContaining("before the transaction begins")
+					.hasMessageNotContaining("joinTransaction"));
 		}
 
 	}
@@ -123,7 +137,58 @@ class BasketTests {
 			});
 
 			assertThat(refusals).hasSize(2).hasOnlyElementsOfType(LockNotAcquiredException.class);
+			assertThat(refusals.get(0)).hasMessageContainingAll("deadlock", "itself holds 'product:1'",
+					"one annotation");
 			assertThat(stock()).containsExactly(-1, -1);
+		}
+
+		@Test
+		void oneAnnotationForAllKeysServesAllOrders() {
+			List<Instance> shop = shop();
+
+			assertThat(concurrently(shop, 10, true, (instance, basket) -> instance.get(Orders.class)
+				.placeLocked(basket, instance.get(Stock.class)::correctInCaller))).isEmpty();
+
+			assertThat(stock()).containsExactly(-10, -10);
+			assertThat(shop).flatMap(Instance::reports).isEmpty();
+		}
+
+		@Test
+		void oneOrderDrawsOneWarningWithWhatApplies() {
+			List<Instance> shop = shop();
+
+			order(shop.subList(0, 1), 1, false, Stock::efficientJoining);
+			place(shop.get(1), (stock) -> stock.efficientInCaller(1));
+
+			assertThat(shop.get(0).reports()).singleElement()
+				.asString()
+				.contains("deadlock", ATTRIBUTE + "efficientJoining")
+				.doesNotContain("snapshot", "outside the transaction");
+			assertThat(shop.get(1).reports()).singleElement()
+				.asString()
+				.contains("outside the transaction")
+				.doesNotContain("deadlock", "joinTransaction")
+				.matches((report) -> report.contains("old snapshot") == (this.engine == Engine.MYSQL));
+		}
+
+		@Test
+		void listenerWhoseWriteIsLostIsAdvisedANewTransaction() {
+			Instance instance = instance(8, "redis");
+			Stock stock = instance.get(Stock.class);
+
+			instance.get(Orders.class).afterCommit(() -> stock.efficientInCaller(1));
+			instance.get(Orders.class).afterCommit(() -> stock.correctInCaller(1));
+
+			assertThat(stock()).containsExactly(0, 0);
+			List<String> reports = instance.reports();
+			assertThat(reports).hasSize(2).allMatch((report) -> report.contains("(propagation = REQUIRES_NEW)"));
+
+			instance.get(Orders.class).afterCommit(() -> stock.efficientJoining(1));
+			instance.get(Orders.class).afterCommit(() -> stock.correctJoining(1));
+			instance.get(Orders.class).afterCommit(() -> stock.correctAtOnce(1));
+
+			assertThat(stock()).containsExactly(-3, 0);
+			assertThat(instance.reports()).isEqualTo(reports);
 		}
 
 		@ParameterizedTest

@@ -8,11 +8,14 @@ import jakarta.persistence.PersistenceContext;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Import;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.event.TransactionalEventListener;
 
 /**
  * A transactional service that calls the locked methods of another bean. The accounts 1
@@ -27,6 +30,9 @@ class Orders {
 	@PersistenceContext
 	private EntityManager entities;
 
+	@Autowired
+	private ApplicationEventPublisher events;
+
 	@Transactional
 	void place(List<Integer> basket, Runnable afterRead, IntConsumer take) {
 		this.entities.find(JpaAccounts.Account.class, 5);
@@ -39,6 +45,16 @@ class Orders {
 	@DistributedLock(key = "#basket.!['product:' + #this]", mode = LockMode.CORRECTNESS, waitTime = "5m")
 	void placeLocked(List<Integer> basket, IntConsumer take) {
 		place(basket, Methods.NOTHING, take);
+	}
+
+	@Transactional
+	void afterCommit(Runnable listener) {
+		this.events.publishEvent(listener);
+	}
+
+	@TransactionalEventListener
+	void committed(Runnable listener) {
+		listener.run();
 	}
 
 	static class Stock {
@@ -56,6 +72,7 @@ class Orders {
 		@DistributedLock(key = "product:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "5m", joinTransaction = false)
 		void correct(int id, Runnable afterRead) {
 			take(id, afterRead);
+			this.entities.flush();
 		}
 
 		@Transactional(propagation = Propagation.REQUIRES_NEW)
@@ -98,7 +115,6 @@ class Orders {
 			JpaAccounts.Account product = this.entities.find(JpaAccounts.Account.class, id);
 			afterRead.run();
 			product.balance--;
-			this.entities.flush();
 		}
 
 	}

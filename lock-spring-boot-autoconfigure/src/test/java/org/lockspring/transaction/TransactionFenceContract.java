@@ -984,7 +984,7 @@ abstract class TransactionFenceContract {
 			assertThat(balance).isZero();
 		});
 		assertThat(output).contains("stale read", "old snapshot", "Acquire the lock outside the transaction",
-				"READ COMMITTED", "mode = CORRECTNESS");
+				"READ COMMITTED");
 	}
 
 	@ParameterizedTest

@@ -32,9 +32,16 @@ final class LockSummary {
 				}
 			}
 		}
+		// A setting of the application's own does not come from its name
+		boolean unnamed = beanFactory.containsBean("distributedLockSettings")
+				&& beanFactory.getBeanProvider(MigrationNamespaceCheck.class)
+					.stream()
+					.anyMatch((check) -> !check.named());
 		return "Locks in namespace " + LockRequest.describe(namespace) + ": EFFICIENCY " + store(backends.efficiency())
 				+ ", CORRECTNESS " + (inTransactions ? "in 'transaction'" : store(backends.correctness()))
-				+ ". Fenced under CORRECTNESS: " + (fenced.isEmpty() ? "nothing" : String.join(", ", fenced));
+				+ ". Fenced under CORRECTNESS: " + (fenced.isEmpty() ? "nothing" : String.join(", ", fenced))
+				+ (unnamed ? ". Only applications of this name share these locks: to share them with others, set the "
+						+ "same lock.namespace in all" : "");
 	}
 
 	private static String store(@Nullable LockBackend backend) {

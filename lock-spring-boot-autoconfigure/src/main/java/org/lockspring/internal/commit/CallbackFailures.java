@@ -3,6 +3,7 @@ package org.lockspring.internal.commit;
 import java.time.Duration;
 
 import org.lockspring.core.LeaseParticipant;
+import org.lockspring.internal.base.lease.CompletedCaller;
 import org.lockspring.internal.base.lease.DefaultWait;
 import org.lockspring.internal.base.lease.FailureListener;
 import org.lockspring.internal.base.transaction.TransactionState;
@@ -14,12 +15,23 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * Tells a committed transaction about the locks that fail in its callbacks, and lets them
  * wait for a caller whose next attempt would repeat the commit.
  */
-public record CallbackFailures() implements LeaseParticipant, FailureListener, DefaultWait, AopInfrastructureBean {
+public record CallbackFailures()
+		implements
+			LeaseParticipant,
+			FailureListener,
+			DefaultWait,
+			CompletedCaller,
+			AopInfrastructureBean {
 
 	@Override
 	public Duration leastWaitTime() {
 		TransactionWatcher watcher = TransactionWatcher.ofThread();
 		return (watcher != null && TransactionState.isAfterCommit()) ? watcher.waitAfterCommit() : Duration.ZERO;
+	}
+
+	@Override
+	public boolean isInCallback() {
+		return TransactionState.isCompleted();
 	}
 
 	@Override

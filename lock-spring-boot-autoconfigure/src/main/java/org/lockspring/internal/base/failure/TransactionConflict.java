@@ -7,8 +7,8 @@ package org.lockspring.internal.base.failure;
  */
 public interface TransactionConflict {
 
-	/** The remedy for an old snapshot in a SQL database. */
-	String REMEDY = "Retry the whole transaction. To avoid this, acquire the lock before the transaction begins, or "
-			+ "use the isolation level READ COMMITTED (Isolation.READ_COMMITTED)";
+	/** The remedy for an old snapshot or a deadlock in a SQL database. */
+	String REMEDY = "Retry the whole transaction. To avoid this, acquire all locks at once, before the transaction "
+			+ "begins. To avoid only an old snapshot, use the isolation level READ COMMITTED (Isolation.READ_COMMITTED)";
 
 }

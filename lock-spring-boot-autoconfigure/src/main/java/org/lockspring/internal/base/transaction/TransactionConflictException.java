@@ -1,5 +1,6 @@
 package org.lockspring.internal.base.transaction;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.base.failure.TransactionConflict;
 
 import org.springframework.dao.CannotAcquireLockException;
@@ -7,12 +8,24 @@ import org.springframework.dao.CannotAcquireLockException;
 /** The {@link TransactionConflict} of a blocking transaction. */
 public final class TransactionConflictException extends CannotAcquireLockException implements TransactionConflict {
 
-	public TransactionConflictException(String message) {
-		super(message);
+	private final String problem;
+
+	/** Create an exception with the {@link #REMEDY} for a SQL database. */
+	public TransactionConflictException(String problem) {
+		this(problem, REMEDY, null);
 	}
 
-	public TransactionConflictException(String message, Throwable cause) {
-		super(message, cause);
+	/**
+	 * Create an exception.
+	 * @param problem one or more sentences without the last period
+	 */
+	public TransactionConflictException(String problem, String remedy, @Nullable Throwable cause) {
+		super(problem + ". " + remedy, cause);
+		this.problem = problem;
+	}
+
+	public TransactionConflictException withRemedy(String remedy) {
+		return new TransactionConflictException(this.problem, remedy, getCause());
 	}
 
 }

@@ -151,6 +151,12 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return state != null && state.phase != Phase.OPEN;
 	}
 
+	/** Return whether the innermost transaction has completed, and runs its callbacks. */
+	public static boolean isCompleted() {
+		TransactionState state = innermost();
+		return state != null && state.phase == Phase.COMPLETED;
+	}
+
 	/**
 	 * Return whether the thread has a transaction whose end the library will learn of.
 	 */

@@ -1,0 +1,63 @@
+package org.lockspring.transaction;
+
+import java.util.Optional;
+import java.util.function.Supplier;
+
+import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.base.thread.Memo;
+import org.lockspring.internal.base.transaction.IsolationProbe;
+import org.lockspring.internal.base.transaction.TransactionConflictException;
+import org.lockspring.internal.base.work.CallerTransactions;
+
+import org.springframework.beans.factory.BeanCreationNotAllowedException;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** The facts that choose the advice for a lock that has joined an open transaction. */
+record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optional<IsolationProbe>> probe) {
+
+	/** For a participant that is no bean. */
+	static final JoinAdvice NONE = new JoinAdvice(Optional::empty, Optional::empty);
+
+	static JoinAdvice of(BeanFactory beans) {
+		return new JoinAdvice(find(beans, CallerTransactions.class), find(beans, IsolationProbe.class));
+	}
+
+	private static <T> Supplier<Optional<T>> find(BeanFactory beans, Class<T> type) {
+		return Memo.of(() -> {
+			try {
+				return beans.getBeanProvider(type).stream().findFirst();
+			}
+			catch (BeanCreationNotAllowedException ex) {
+				return Optional.empty(); // advice must not break a lock during the
+											// shutdown
+			}
+		});
+	}
+
+	/** Return whether the lease is that of a method with its own transaction. */
+	boolean needNotJoin(ManagedLease lease) {
+		return this.callers.get().filter((found) -> found.canSuspendFor(lease.request().caller())).isPresent();
+	}
+
+	static String remedy(ManagedLease lease) {
+		return "Set joinTransaction = false on the lock of " + lease.request().caller()
+				+ ", unless its caller goes on to change what that lock protects";
+	}
+
+	/** Return the exception for a lease whose claim has failed in an open transaction. */
+	RuntimeException explain(RuntimeException failure, ManagedLease lease) {
+		return (failure instanceof TransactionConflictException conflict && needNotJoin(lease))
+				? conflict.withRemedy("The locked method has its own transaction. " + remedy(lease)) : failure;
+	}
+
+	/** As {@link IsolationProbe#mayKeepSnapshot}, for any transaction. */
+	boolean mayKeepSnapshot(TransactionExecution transaction) {
+		Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+		return (declared != null) ? declared > TransactionDefinition.ISOLATION_READ_COMMITTED
+				: this.probe.get().map((database) -> database.mayKeepSnapshot(transaction)).orElse(true);
+	}
+
+}

@@ -1,0 +1,94 @@
+package org.lockspring.transaction;
+
+import java.util.Optional;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockMode;
+import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.base.report.Report;
+import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionCallbacks;
+import org.lockspring.internal.base.transaction.TransactionReports;
+
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * The risks of the locks that one transaction keeps beyond their critical sections. They
+ * are reported together when it has ended, because only then is it known which apply.
+ * Synchronized, because another thread may close a lease.
+ */
+final class KeptLocks {
+
+	private final @Nullable String transaction = TransactionSynchronizationManager.getCurrentTransactionName();
+
+	/** The first kept lease; {@code null} if there is nothing to report. */
+	private @Nullable ManagedLease first;
+
+	/** Whether each lease is that of a method with its own transaction. */
+	private boolean separable = true;
+
+	/** Whether the transaction has asked for a lock while it kept another. */
+	private boolean nested;
+
+	/** Whether an EFFICIENCY holder may have worked with an old snapshot. */
+	private boolean stale;
+
+	static Optional<KeptLocks> current() {
+		return TransactionCallbacks.current().map((callbacks) -> callbacks.state(KeptLocks.class, KeptLocks::new));
+	}
+
+	synchronized void acquiring() {
+		this.nested |= this.first != null;
+	}
+
+	synchronized void kept(ManagedLease lease, boolean ownTransaction) {
+		this.first = (this.first != null) ? this.first : lease;
+		this.separable &= ownTransaction;
+		// In CORRECTNESS, the claim refuses an old snapshot
+		this.stale |= !ownTransaction && lease.mode() == LockMode.EFFICIENCY;
+	}
+
+	synchronized void committing(TransactionExecution execution, JoinAdvice advice) {
+		this.stale = this.stale && advice.mayKeepSnapshot(execution);
+	}
+
+	/** A transaction that commits nothing loses no update. */
+	synchronized void rollingBack() {
+		this.stale = false;
+	}
+
+	/** Return the report, once. */
+	synchronized Optional<Report> ended() {
+		Optional<ManagedLease> lease = Optional.ofNullable(this.first);
+		this.first = null;
+		return lease
+			.map((kept) -> new Report(Risk.LOCK_INSIDE_TRANSACTION, false, TransactionReports.subject(this.transaction),
+					problem(), remedy(kept))
+				.named(this.transaction)
+				.underLock(kept.key()));
+	}
+
+	private String problem() {
+		String problem = "a lock ends inside the open transaction, which keeps it until it completes"
+				+ (this.separable ? ", although the locked method has its own transaction"
+						: ". Waiting callers occupy their connections, and can use up the pool");
+		if (this.nested) {
+			problem += ". It then takes a second key, so calls with keys in different orders can deadlock";
+		}
+		if (this.stale) {
+			problem += ". Above READ COMMITTED, EFFICIENCY allows a stale read from an old snapshot, and so a lost update";
+		}
+		return problem;
+	}
+
+	private String remedy(ManagedLease lease) {
+		if (this.separable) {
+			return JoinAdvice.remedy(lease);
+		}
+		return this.nested
+				? "Acquire all keys outside the transaction, with one annotation on the method that begins it"
+				: "Acquire the lock outside the transaction, on the method that begins it";
+	}
+
+}
