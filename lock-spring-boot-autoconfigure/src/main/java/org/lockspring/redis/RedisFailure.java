@@ -1,12 +1,16 @@
 package org.lockspring.redis;
 
+import java.net.ConnectException;
 import java.net.SocketTimeoutException;
+import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
+
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -102,7 +106,12 @@ enum RedisFailure {
 	}
 
 	static String describe(Throwable ex) {
-		Throwable root = NestedExceptionUtils.getMostSpecificCause(ex);
+		// Only the outermost one has the address, which a factory of the application
+		// chooses
+		Throwable root = Stream.iterate(ex, Objects::nonNull, Throwable::getCause)
+			.filter(ConnectException.class::isInstance)
+			.findFirst()
+			.orElseGet(() -> NestedExceptionUtils.getMostSpecificCause(ex));
 		if (root instanceof TimeoutException) {
 			return "no response in time";
 		}

@@ -30,6 +30,7 @@ import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfigurat
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -111,6 +112,17 @@ class FirstMessageTests {
 			.withMessageContainingAll("spring.data.redis.*", "lock.enabled=false"));
 		test.withPropertyValues("lock.enabled=false")
 			.run((context) -> assertThat(context.getBean(Jobs.class).work()).isTrue());
+	}
+
+	@Test
+	void refusedConnectionNamesTheAddressOfTheApplicationsOwnFactory() {
+		int port = FreePorts.next();
+
+		withRedis(FreePorts.next())
+			.withBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory("127.0.0.1", port))
+			.run((context) -> assertThatExceptionOfType(LockUnavailableException.class)
+				.isThrownBy(context.getBean(Jobs.class)::work)
+				.withMessageContaining("127.0.0.1:" + port));
 	}
 
 	@Test

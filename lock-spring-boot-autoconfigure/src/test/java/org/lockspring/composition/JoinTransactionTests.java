@@ -38,6 +38,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
+import org.springframework.core.SpringVersion;
 import org.springframework.core.annotation.AliasFor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -277,6 +278,19 @@ class JoinTransactionTests {
 				.hasMessageContainingAll(bean.getSimpleName() + "#run()", "joinTransaction = false", message));
 	}
 
+	@Test
+	void attributeThatAnAspectHasLeftBehindIsNamedIfSpringPassesItOn() {
+		Wallets.application("memory", Migrated.class).run((context) -> {
+			if (SpringVersion.getVersion().startsWith("6.")) {
+				assertThat(context).getFailure()
+					.hasMessageContainingAll("Migrated#run()", "WithSeconds", "'waitTime'", "Delete that attribute");
+			}
+			else {
+				assertThat(context).hasNotFailed();
+			}
+		});
+	}
+
 	private static ApplicationContextRunner application(String backend) {
 		return Wallets.application(backend, Own.class, Listener.class).withPropertyValues("lock.on-mistake=fail");
 	}
@@ -370,6 +384,22 @@ class JoinTransactionTests {
 		@Override
 		public TransactionManager annotationDrivenTransactionManager() {
 			return this.beans.getBean("second", TransactionManager.class);
+		}
+
+	}
+
+	@Retention(RetentionPolicy.RUNTIME)
+	@DistributedLock("k")
+	@interface WithSeconds {
+
+		long waitTime() default 5;
+
+	}
+
+	static class Migrated {
+
+		@WithSeconds
+		void run() {
 		}
 
 	}

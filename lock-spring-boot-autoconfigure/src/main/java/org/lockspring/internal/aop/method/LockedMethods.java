@@ -112,6 +112,7 @@ public final class LockedMethods {
 	public PlannedLock prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type) {
 		DistributedLock annotation = declaration.synthesize();
 		String subject = LockedMethod.describe(method, type);
+		checkOverrides(declaration, subject);
 		LockKeyExpression expression = this.attributes.key(declaration.getString("key"), declaration,
 				LockDeclarations.declaring(declaration, method, type), subject);
 		checkPlaceholders(annotation, subject);
@@ -136,6 +137,19 @@ public final class LockedMethods {
 				PlannedOnce.of(this.attributes.resolve(subject + " once", annotation.once()), annotation, expression,
 						method, (zone) -> this.attributes.resolve(subject + " once", zone)),
 				annotation.waitTime().isBlank(), annotation.joinTransaction());
+	}
+
+	/** Spring 6 lets the attribute of a composed annotation override ours by its name. */
+	private static void checkOverrides(MergedAnnotation<DistributedLock> declaration, String subject) {
+		try {
+			var unused = declaration.asMap();
+		}
+		catch (IllegalStateException ex) {
+			throw new InvalidLockDefinitionException(subject,
+					"@%s has an attribute with the same name as one of the lock's, but another type: %s"
+						.formatted(declaration.getRoot().getType().getName(), ex.getMessage()),
+					"Delete that attribute, or give it the lock's type and an @AliasFor", ex);
+		}
 	}
 
 	private void checkPlaceholders(DistributedLock annotation, String subject) {
