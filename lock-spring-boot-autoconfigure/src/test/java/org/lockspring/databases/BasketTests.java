@@ -25,6 +25,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.RetryableLockFailures;
+import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.databases.Orders.Stock;
@@ -32,6 +33,7 @@ import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.transaction.PlatformTransactionManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -154,6 +156,34 @@ class BasketTests {
 		}
 
 		@Test
+		void ordersJoinAtReadCommittedIfTheirKeysAreInOneOrder() {
+			Phaser read = new Phaser(10);
+
+			assertThat(concurrently(shop(), 10, false, (instance, basket) -> instance.get(Orders.class)
+				.placeAtReadCommitted(basket, read::arriveAndAwaitAdvance, instance.get(Stock.class)::correctInCaller)))
+				.isEmpty();
+
+			assertThat(stock()).containsExactly(-10, -10);
+		}
+
+		@Test
+		void recipeForTheTemplateServesAllOrders() {
+			List<Instance> shop = shop();
+			Phaser read = new Phaser(10);
+
+			assertThat(concurrently(shop, 10, true,
+					(instance, basket) -> instance.get(Orders.class)
+						.place(basket, read::arriveAndAwaitAdvance,
+								(id) -> instance.get(Stock.class)
+									.withTemplate(id, instance.get(LockTemplate.class),
+											instance.get(PlatformTransactionManager.class)))))
+				.isEmpty();
+
+			assertThat(stock()).containsExactly(-10, -10);
+			assertThat(shop).flatMap(Instance::reports).isEmpty();
+		}
+
+		@Test
 		void oneOrderDrawsOneWarningWithWhatApplies() {
 			List<Instance> shop = shop();
 
@@ -211,10 +241,11 @@ class BasketTests {
 		void firstCallNeedsOneConnectionBesideItsCallers(String backend, boolean takeovers) {
 			Instance instance = instance(2, backend, TAKEOVERS.replace("true", String.valueOf(takeovers)));
 
-			place(instance, (stock) -> stock.correctAtOnce(1));
-			place(instance, (stock) -> stock.correctAtOnce(1));
+			place(instance, (stock) -> stock.take(1));
+			place(instance, (stock) -> stock.take(1));
+			place(instance, (stock) -> stock.migrated(2));
 
-			assertThat(stock()).containsExactly(-2, 0);
+			assertThat(stock()).containsExactly(-2, -1);
 			assertThat(instance.reports()).isEmpty();
 		}
 
