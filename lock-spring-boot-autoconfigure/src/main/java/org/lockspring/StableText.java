@@ -47,7 +47,8 @@ final class StableText {
 	/** Return the text of a value, as {@link LockRequest#keyOf}. */
 	static String of(@Nullable Object value, String subject) {
 		if (value == null) {
-			throw new LockKeyException(subject + " is null");
+			throw new LockKeyException(
+					subject + " is null. Pass a value, or give an optional part a default, as in (#region ?: '')");
 		}
 		if (value instanceof String || value instanceof Long || value instanceof Integer || value instanceof UUID) {
 			return value.toString(); // most keys are one of these

@@ -255,6 +255,7 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 
 	@Override
 	public void afterSingletonsInstantiated() {
+		this.postProcessor.interceptor().suspension().check(methods().toList());
 		if (this.postProcessor.mode() == AdviceMode.PROXY) {
 			this.beans.get().forEach(this::checkBean);
 		}
@@ -262,7 +263,6 @@ public final class LockDefinitionValidator implements SmartInitializingSingleton
 			DistributedLockAspect.requireWoven(methods().toList());
 		}
 		checkPermits(methods());
-		this.postProcessor.interceptor().suspension().check(methods().toList());
 		methods().forEach(lockedMethods()::checkBeans);
 		LockScheduleCheck.check(this.beanFactory, methods());
 		LockOnceCheck.check(this.beanFactory, methods(), EventListeners::checkSkippedEvents);

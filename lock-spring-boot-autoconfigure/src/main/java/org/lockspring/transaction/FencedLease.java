@@ -46,6 +46,8 @@ final class FencedLease implements TransactionSynchronization {
 
 	private final Reporter reporter;
 
+	private final JoinAdvice advice;
+
 	private final List<Claim> claims = new ArrayList<>();
 
 	private @Nullable RuntimeException refusal;
@@ -66,8 +68,10 @@ final class FencedLease implements TransactionSynchronization {
 	 * {@link TransactionFence}; {@code null} if the lock was acquired inside an open one
 	 * @param whole whether the critical section consists of this transaction
 	 */
-	FencedLease(ManagedLease lease, @Nullable TransactionExecution transaction, boolean whole, Reporter reporter) {
+	FencedLease(ManagedLease lease, @Nullable TransactionExecution transaction, boolean whole, Reporter reporter,
+			JoinAdvice advice) {
 		this.reporter = reporter;
+		this.advice = advice;
 		this.lease = lease;
 		this.transaction = transaction;
 		this.whole = whole;
@@ -205,7 +209,7 @@ final class FencedLease implements TransactionSynchronization {
 			if (claim.hasInnerCommit()) {
 				Report report = TransactionReports.innerCommit(this.lease, TransactionReports.names(this.lease));
 				if (this.reporter.wants(report) && claim.keepsSnapshot()) {
-					this.reporter.report(report);
+					this.reporter.report((this.transaction == null) ? this.advice.explain(report, this.lease) : report);
 				}
 			}
 		}

@@ -3,10 +3,13 @@ package org.lockspring.transaction;
 import java.util.Optional;
 import java.util.function.Supplier;
 
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.thread.Memo;
 import org.lockspring.internal.base.transaction.IsolationProbe;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
+import org.lockspring.internal.base.transaction.TransactionReports;
 import org.lockspring.internal.base.work.CallerTransactions;
 
 import org.springframework.beans.factory.BeanCreationNotAllowedException;
@@ -49,8 +52,18 @@ record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optio
 
 	/** Return the exception for a lease whose claim has failed in an open transaction. */
 	RuntimeException explain(RuntimeException failure, ManagedLease lease) {
-		return (failure instanceof TransactionConflictException conflict && needNotJoin(lease))
-				? conflict.withRemedy("The locked method has its own transaction. " + remedy(lease)) : failure;
+		if (failure instanceof TransactionConflictException conflict && needNotJoin(lease)) {
+			return conflict.withRemedy(remedy(lease));
+		}
+		Report readOnly = TransactionReports.readOnly();
+		return (failure instanceof InvalidLockDefinitionException refusal
+				&& refusal.getProblem().equals(readOnly.problem()) && needNotJoin(lease))
+						? readOnly.underLock(lease.key()).withRemedy(remedy(lease)).refusal() : failure;
+	}
+
+	/** Return the report for a lease that has joined an open transaction. */
+	Report explain(Report report, ManagedLease lease) {
+		return needNotJoin(lease) ? report.withRemedy(remedy(lease)) : report;
 	}
 
 	/** As {@link IsolationProbe#mayKeepSnapshot}, for any transaction. */

@@ -23,6 +23,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
@@ -209,6 +210,9 @@ public final class TransactionFence
 			logger.warn("Lock %s was acquired, but its fencing token was refused: %s"
 				.formatted(LockRequest.describe(lease.key()), refusal.getMessage()));
 			throw refusal;
+		}
+		catch (InvalidLockDefinitionException ex) {
+			throw this.advice.explain(ex, lease);
 		}
 	}
 
@@ -431,7 +435,7 @@ public final class TransactionFence
 		String expected = lease.request().transaction();
 		// The method may begin another transaction than its own, or none
 		boolean whole = transaction != null && SoleTransaction.declares(expected, name);
-		FencedLease fenced = new FencedLease(lease, transaction, whole, this.reporter);
+		FencedLease fenced = new FencedLease(lease, transaction, whole, this.reporter, this.advice);
 		boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
 		try {
 			List<FencingGuard> joining = synchronizes

@@ -130,6 +130,21 @@ class JoinTransactionTests {
 	}
 
 	@Test
+	void readOnlyCallerIsAdvisedTheAttributeOnlyWhereItWorks() {
+		application("memory").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
+				.isThrownBy(() -> wallets.reading(context.getBean(Own.class)::joining))
+				.withMessageContainingAll("read-only", "Set joinTransaction = false");
+			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> wallets.reading(() -> {
+				wallets.inTransaction(() -> wallets.add(1));
+				return true;
+			})).withMessageContaining("read-only").withMessageNotContaining("joinTransaction");
+		});
+	}
+
+	@Test
 	void futureKeepsItsLockBeyondTheCallersTransaction() {
 		application("memory").run((context) -> {
 			CompletableFuture<String> work = new CompletableFuture<>();
@@ -279,6 +294,13 @@ class JoinTransactionTests {
 	}
 
 	@Test
+	void startFailsWithWeaving() {
+		application("memory").withPropertyValues("lock.annotation.mode=aspectj")
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("joinTransaction = false", "a woven lock"));
+	}
+
+	@Test
 	void attributeThatAnAspectHasLeftBehindIsNamedIfSpringPassesItOn() {
 		Wallets.application("memory", Migrated.class).run((context) -> {
 			if (SpringVersion.getVersion().startsWith("6.")) {
@@ -329,6 +351,11 @@ class JoinTransactionTests {
 		@DistributedLock(key = "once", mode = LockMode.CORRECTNESS, once = "forever", joinTransaction = false)
 		void once(Runnable work) {
 			work.run();
+		}
+
+		@DistributedLock(key = Wallets.KEY, mode = LockMode.CORRECTNESS)
+		boolean joining() {
+			return true;
 		}
 
 		@Locked(key = "#key")

@@ -68,6 +68,16 @@ class BasketTests {
 		}
 
 		@Test
+		void eachWarningAboutOneOrderAdvisesTheAttribute() {
+			Instance instance = instance(8, "redis");
+
+			order(List.of(instance), 1, false, Stock::patientJoining);
+
+			assertThat(instance.reports()).hasSize(2)
+				.allMatch((report) -> report.contains(ATTRIBUTE + "patientJoining"));
+		}
+
+		@Test
 		void methodWithoutItsOwnTransactionIsNotAdvisedTheAttribute() {
 			assertThat(order(shop(), 2, false, Stock::correctInCaller)).singleElement()
 				.satisfies((refusal) -> assertThat(refusal).hasMessageContaining("before the transaction begins")

@@ -56,6 +56,10 @@ public record Report(Risk risk, boolean certain, String subject, String problem,
 		return new Report(this.risk, this.certain, this.subject, this.problem, this.remedy, this.names, occasion);
 	}
 
+	public Report withRemedy(String remedy) {
+		return new Report(this.risk, this.certain, this.subject, this.problem, remedy, this.names, this.occasion);
+	}
+
 	public Report underLock(String key) {
 		return on("This has happened under lock " + LockRequest.describe(key));
 	}
