@@ -37,6 +37,9 @@ public interface LockOperations {
 	 * one. If the loss of the lock has caused the exception, this method can throw
 	 * another one that explains it. Only {@link LockOutcomeUnknownException} means that
 	 * something may be committed although the lock was lost.
+	 * <p>
+	 * The lock ends when the callback returns. For a future, use {@link #executeAsync},
+	 * and for a publisher {@code ReactiveLockTemplate}.
 	 * @param request the request for the lock
 	 * @param callback the callback
 	 * @param <T> the type of the result

@@ -131,16 +131,17 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 		try {
 			if (inTransactions != null
 					&& requests.stream().anyMatch((request) -> request.mode() == LockMode.CORRECTNESS)) {
-				return this.results.check(executeInTransaction(inTransactions, requests, callback), requests.get(0),
-						callback);
+				LockRequest first = requests.get(0);
+				return this.results.check(executeInTransaction(inTransactions, requests, callback), first, callback);
 			}
 			LockCallback<T, E> work = (this.local != null && LocalCallback.isNeeded(requests))
 					? new LocalCallback<>(this.local, callback) : callback;
 			LockedSection section = open(requests, callback);
+			LockRequest first = requests.get(0);
 			section.use();
 			T result = section.call(work);
 			section.leave(null);
-			return this.results.check(result, requests.get(0), callback);
+			return this.results.check(result, first, callback);
 		}
 		catch (RuntimeException ex) {
 			throw failed(ex);
@@ -177,6 +178,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 	public <T extends @Nullable Object, E extends Throwable> CompletableFuture<T> executeAllAsync(
 			List<LockRequest> requests, LockCallback<? extends CompletionStage<T>, E> callback) throws E {
 		LockedSection section = open(requests, callback);
+		LockRequest first = requests.get(0);
 		section.use();
 		CompletableFuture<T> stage = section.call(
 				(lease) -> Objects
@@ -191,7 +193,7 @@ public class LockTemplate implements LockOperations, AutoCloseable, AopInfrastru
 			Throwable reason = failure;
 			try {
 				section.leave((failure != null) ? LockLines.cause(failure) : null);
-				this.results.check(value, requests.get(0), callback);
+				this.results.check(value, first, callback);
 			}
 			catch (RuntimeException | Error ex) {
 				reason = ex;

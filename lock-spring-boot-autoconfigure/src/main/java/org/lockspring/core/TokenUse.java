@@ -90,7 +90,7 @@ final class TokenUse {
 	void reportUnused(LockRequest request) {
 		String origin = origin(request);
 		boolean inCallback = this.participants.stream()
-			.anyMatch((participant) -> participant instanceof CompletedCaller caller && caller.isInCallback());
+			.anyMatch((participant) -> participant instanceof CompletedCaller caller && caller.isLockedInCallback());
 		this.reporter.report(new Report(Risk.UNUSED_TOKEN, false, origin.isEmpty() ? "A lock" : origin,
 				"it has mode = CORRECTNESS, but this call had no fenced transaction and did not read its fencing "
 						+ "token. If it writes, a holder that has stalled can still write",

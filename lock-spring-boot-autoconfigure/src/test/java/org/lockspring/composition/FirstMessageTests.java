@@ -104,6 +104,20 @@ class FirstMessageTests {
 	}
 
 	@Test
+	void lockThatATransactionHasKeptIsNotMistakenForThatOfAListener() {
+		Wallets.application("memory").withPropertyValues("lock.fencing.jdbc.enabled=false").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+
+			wallets.reading(() -> context.getBean(LockTemplate.class).execute(BUSY, (lease) -> wallets.balance()));
+
+			assertThat(Wallets.reports(context)).filteredOn((report) -> report.endsWith("unused-token"))
+				.singleElement()
+				.asString()
+				.doesNotContain("listener");
+		});
+	}
+
+	@Test
 	void testWithoutRedisIsAdvisedToDisableTheLocks() {
 		ApplicationContextRunner test = withRedis(FreePorts.next());
 

@@ -66,11 +66,11 @@ class JoinTransactionTests {
 
 	@ParameterizedTest
 	@ValueSource(strings = { "memory", "transaction", "disabled" })
-	void methodCommitsAndReleasesInsideItsCaller(String backend) {
+	void methodCommitsAndReleasesWithOneConnectionBesideItsCallers(String backend) {
 		ApplicationContextRunner application = backend.equals("disabled")
 				? application("memory").withPropertyValues("lock.enabled=false", "lock.intended.locks-disabled=*")
 				: application(backend);
-		application.run((context) -> {
+		application.withPropertyValues("spring.datasource.hikari.maximum-pool-size=2").run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			Own own = context.getBean(Own.class);
 			List<Consumer<Runnable>> methods = List.of(own::correct, own::efficient, own::once,

@@ -1,6 +1,8 @@
 package org.lockspring.upgrade;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -100,16 +102,18 @@ class SixthFormatTests {
 			.mapToObj((i) -> "('%s%d}', %s)".formatted(prefix, i, kept))
 			.collect(Collectors.joining(", ", "INSERT INTO " + table + " VALUES ", "")));
 		jdbc.update(old);
+		Instant hour = Instant.now().truncatedTo(ChronoUnit.HOURS);
 		first.get("/cleanup?table={t}", table);
-		List<String> turns = find.apply("%#cleanup-%");
-		assertThat(turns).isNotEmpty();
+		assertThat(find.apply("%#cleanup-%")).isNotEmpty();
 		assertThat(find.apply("%{old}")).isEmpty();
 
 		jdbc.update(old);
 		second.get("/cleanup?table={t}", table);
 
-		boolean nextHour = !turns.containsAll(find.apply("%#cleanup-%"));
-		assertThat(find.apply("%{old}")).as("what the second instance has left").hasSize(nextHour ? 0 : 1);
+		// The next hour begins another turn
+		if (Instant.now().truncatedTo(ChronoUnit.HOURS).equals(hour)) {
+			assertThat(find.apply("%{old}")).as("what the second instance has left").hasSize(1);
+		}
 	}
 
 	private static void assertLabelIsRead(Ledger first, Ledger second, String order) {

@@ -30,8 +30,9 @@ public record CallbackFailures()
 	}
 
 	@Override
-	public boolean isInCallback() {
-		return TransactionState.isCompleted();
+	public boolean isLockedInCallback() {
+		// A lock that the transaction has kept is released in a callback too
+		return TransactionState.isCompleted() && TransactionState.isLockedInCallback();
 	}
 
 	@Override

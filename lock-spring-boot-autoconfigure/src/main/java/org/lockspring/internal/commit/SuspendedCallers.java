@@ -124,8 +124,8 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 	/**
 	 * Suspends the callbacks of the thread, which only a manager can do.
 	 * {@code NOT_SUPPORTED} leaves those of another manager's transaction in place, and
-	 * otherwise begins a list of its own. That list would keep each connection that the
-	 * lock has used, and hide from the fence that the call is the outermost one.
+	 * otherwise begins a list of its own. Either list would hide from the fence that the
+	 * call is the outermost one.
 	 */
 	@SuppressWarnings("serial") // it never leaves its bean
 	private static final class Synchronizations extends AbstractPlatformTransactionManager {

@@ -34,6 +34,9 @@ public final class CallerSuspension {
 	 * @throws InvalidLockDefinitionException if it cannot work
 	 */
 	public void check(List<LockedMethod> methods) {
+		if (methods.isEmpty()) {
+			return;
+		}
 		methods.stream().filter((method) -> !method.joinsTransaction()).forEach(this::require);
 		// Overloaded methods have one name in their requests
 		Supplier<Map<String, Boolean>> candidates = Memo.of(() -> methods.stream()

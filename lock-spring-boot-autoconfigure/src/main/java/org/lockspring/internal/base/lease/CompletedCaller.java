@@ -7,7 +7,10 @@ public interface CompletedCaller {
 	String REMEDY = "It runs in an after-commit listener, where a plain @Transactional commits nothing. Add "
 			+ "@Transactional(propagation = REQUIRES_NEW) to the locked method, and load the data there";
 
-	/** Return whether the thread's innermost transaction has completed. */
-	boolean isInCallback();
+	/**
+	 * Return whether a callback of the thread's completed transaction has begun a
+	 * CORRECTNESS lock.
+	 */
+	boolean isLockedInCallback();
 
 }
