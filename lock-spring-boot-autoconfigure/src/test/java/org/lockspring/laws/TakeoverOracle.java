@@ -3,6 +3,7 @@ package org.lockspring.laws;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
@@ -89,8 +90,13 @@ record TakeoverOracle(Program<Step> program, TakeoverSuccessor successor, Takeov
 		}
 		// Nobody ends a callback, so its own write can meet the successor's
 		if (Takeover.joinsCompleted(this.program) && failure.getCause() instanceof SQLException error
-				&& "40001".equals(error.getSQLState()) && String.join("", written()).isEmpty()) {
-			return Verdict.holds("conflict, nothing committed");
+				&& "40001".equals(error.getSQLState())) {
+			if (String.join("", written()).isEmpty()) {
+				return Verdict.holds("conflict, nothing committed");
+			}
+			// After a commit, a refusal keeps its type, but must rule out a retry
+			return Stream.of(failure.getSuppressed()).anyMatch(LockOutcomeUnknownException.class::isInstance)
+					? Verdict.holds("conflict, outcome unknown") : violates("honest outcome");
 		}
 		return (failure instanceof ArithmeticException) ? Verdict.holds("own exception")
 				: violates("exception type, with " + this.stalled.outcome());
