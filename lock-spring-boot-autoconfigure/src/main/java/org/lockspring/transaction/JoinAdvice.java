@@ -29,20 +29,23 @@ record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optio
 	}
 
 	private static <T> Supplier<Optional<T>> find(BeanFactory beans, Class<T> type) {
-		return Memo.of(() -> {
-			try {
-				return beans.getBeanProvider(type).stream().findFirst();
-			}
-			catch (BeanCreationNotAllowedException ex) {
-				return Optional.empty(); // advice must not break a lock during the
-											// shutdown
-			}
-		});
+		return Memo.of(() -> beans.getBeanProvider(type).stream().findFirst());
+	}
+
+	/** The lookups create beans, and advice must not break a lock during the shutdown. */
+	private static <T> Optional<T> unlessClosing(Supplier<Optional<T>> lookup) {
+		try {
+			return lookup.get();
+		}
+		catch (BeanCreationNotAllowedException ex) {
+			return Optional.empty();
+		}
 	}
 
 	/** Return whether the lease is that of a method with its own transaction. */
 	boolean needNotJoin(ManagedLease lease) {
-		return this.callers.get().filter((found) -> found.canSuspendFor(lease.request().caller())).isPresent();
+		return unlessClosing(() -> this.callers.get().filter((found) -> found.canSuspendFor(lease.request().caller())))
+			.isPresent();
 	}
 
 	static String remedy(ManagedLease lease) {
@@ -70,7 +73,7 @@ record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optio
 	boolean mayKeepSnapshot(TransactionExecution transaction) {
 		Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
 		return (declared != null) ? declared > TransactionDefinition.ISOLATION_READ_COMMITTED
-				: this.probe.get().map((database) -> database.mayKeepSnapshot(transaction)).orElse(true);
+				: unlessClosing(this.probe).map((database) -> database.mayKeepSnapshot(transaction)).orElse(true);
 	}
 
 }

@@ -70,11 +70,11 @@ final class KeptLocks {
 	}
 
 	private String problem() {
-		String problem = "a lock ends inside the open transaction, which keeps it until it completes"
+		String problem = "a lock ends inside the open transaction, and is kept until that completes"
 				+ (this.separable ? ", although the locked method has its own transaction"
-						: ". Waiting callers occupy their connections, and can use up the pool");
+						: ". Waiting callers occupy their connections, and can use up the connection pool");
 		if (this.nested) {
-			problem += ". It then takes a second key, so calls with keys in different orders can deadlock";
+			problem += ". The transaction then takes a second key, so calls with keys in different orders can deadlock";
 		}
 		if (this.stale) {
 			problem += ". Above READ COMMITTED, EFFICIENCY allows a stale read from an old snapshot, and so a lost update";

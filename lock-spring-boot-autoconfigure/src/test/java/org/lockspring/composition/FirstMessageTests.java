@@ -91,7 +91,7 @@ class FirstMessageTests {
 			assertThat(report(context, TransactionDefinition.ISOLATION_DEFAULT, () -> {
 				one.run();
 				one.run();
-			})).doesNotContain("READ", "deadlock", "joinTransaction").contains("use up the pool");
+			})).doesNotContain("READ", "deadlock", "joinTransaction").contains("use up the connection pool");
 			assertThat(report(context, TransactionDefinition.ISOLATION_READ_COMMITTED,
 					() -> locks.executeAll(List.of(LockRequest.of("a"), LockRequest.of("b")), (lease) -> true)))
 				.doesNotContain("READ", "deadlock");

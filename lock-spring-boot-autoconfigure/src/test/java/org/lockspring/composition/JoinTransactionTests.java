@@ -26,15 +26,20 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
+import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.CheckedThread;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.DeferredRelease;
 import reactor.core.publisher.Mono;
 
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
@@ -142,6 +147,24 @@ class JoinTransactionTests {
 				return true;
 			})).withMessageContaining("read-only").withMessageNotContaining("joinTransaction");
 		});
+	}
+
+	@Test
+	void choosingTheAdviceDoesNotFailALockDuringTheShutdown() {
+		List<Boolean> results = new ArrayList<>();
+
+		Wallets.application("memory", Closing.class)
+			.withInitializer(
+					(context) -> context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+			.run((context) -> {
+				TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
+				LockTemplate own = new LockTemplate(context.getBean(LockBackends.class), LongTtl.settings("app"),
+						List.of(context.getBean(DeferredRelease.class)));
+				context.getBean(Closing.class).work = () -> results
+					.add(transaction.execute((status) -> own.execute("k", (lease) -> true)));
+			});
+
+		assertThat(results).containsExactly(true);
 	}
 
 	@Test
@@ -387,6 +410,22 @@ class JoinTransactionTests {
 		@TransactionalEventListener
 		void committed(Runnable work) {
 			work.run();
+		}
+
+	}
+
+	/** Works during the shutdown, before the database closes. */
+	static class Closing implements DisposableBean {
+
+		Runnable work;
+
+		Closing(DataSource database) {
+			assertThat(database).isNotNull();
+		}
+
+		@Override
+		public void destroy() {
+			this.work.run();
 		}
 
 	}
