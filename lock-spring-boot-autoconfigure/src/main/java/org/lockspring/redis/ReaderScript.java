@@ -107,6 +107,11 @@ final class ReaderScript {
 			return 1
 			""", Long.class);
 
+	/** What {@link #RENEW} returns for a reader that is not in the set. KEYS: entry. */
+	static final RedisScript<Long> EXPLAIN_LOSS = RedisScript.of(ENTRY + """
+			return (held and held ~= GROUP) and -1 or 0
+			""", Long.class);
+
 	private static final String PUBLISH = """
 			if ARGV[3] ~= '' and type(redis.pcall('PUBLISH', ARGV[3], '')) == 'table' then
 			  return 2

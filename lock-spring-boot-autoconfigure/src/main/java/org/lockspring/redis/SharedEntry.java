@@ -50,7 +50,8 @@ record SharedEntry(LockCommands commands, ReleaseChannels channels, LockAttempt 
 	 */
 	private CompletableFuture<Long> renewKeyByKey(Duration ttl) {
 		return renewIfHeld(1, ReaderScript.RENEW_IN_SET, readers(), ttl)
-			.thenCompose((found) -> renewIfHeld(found, ReaderScript.RENEW_ENTRY, this.attempt.name(), ttl))
+			.thenCompose((found) -> renewIfHeld(1, (found > 0) ? ReaderScript.RENEW_ENTRY : ReaderScript.EXPLAIN_LOSS,
+					this.attempt.name(), ttl))
 			.thenCompose((found) -> renewIfHeld(found, ReaderScript.RENEW_IN_SET, readers(), ttl));
 	}
 

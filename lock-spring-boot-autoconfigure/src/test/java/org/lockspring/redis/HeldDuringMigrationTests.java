@@ -128,6 +128,7 @@ class HeldDuringMigrationTests {
 		assertThat(Entries.renew(first, LONGER)).isEqualTo(Ownership.EXPIRED);
 		Entries.granted(backend, writer);
 		assertThat(Entries.renew(first, LONGER)).isEqualTo(Ownership.TAKEN);
+		assertThat(Entries.renew(released, LONGER)).isEqualTo(Ownership.TAKEN);
 		assertThat(left(this.name)).isLessThan(BETWEEN);
 	}
 
