@@ -11,7 +11,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.internal.base.lease.LeaderKeys;
 
-/** What the caller of a busy lock should change. */
+/** Advises the caller of a busy lock. */
 final class BusyAdvice {
 
 	static final String WAIT = ". To wait for it, set waitTime = \"5s\" in the annotation, or use LockRequest.withWaitTime";

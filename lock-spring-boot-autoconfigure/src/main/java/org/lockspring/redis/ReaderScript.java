@@ -107,7 +107,7 @@ final class ReaderScript {
 			return 1
 			""", Long.class);
 
-	/** What {@link #RENEW} returns for a reader that is not in the set. KEYS: entry. */
+	/** Returns as {@link #RENEW} for a reader that is not in the set. KEYS: entry. */
 	static final RedisScript<Long> EXPLAIN_LOSS = RedisScript.of(ENTRY + """
 			return (held and held ~= GROUP) and -1 or 0
 			""", Long.class);

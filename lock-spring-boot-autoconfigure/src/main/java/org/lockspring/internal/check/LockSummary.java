@@ -32,7 +32,7 @@ final class LockSummary {
 				}
 			}
 		}
-		// A setting of the application's own does not come from its name
+		// An application's own LockSettings bean chooses the namespace itself
 		boolean unnamed = beanFactory.containsBean("distributedLockSettings")
 				&& beanFactory.getBeanProvider(MigrationNamespaceCheck.class)
 					.stream()
