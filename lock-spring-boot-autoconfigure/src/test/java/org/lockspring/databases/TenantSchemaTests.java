@@ -2,8 +2,10 @@ package org.lockspring.databases;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import com.alibaba.druid.pool.DruidDataSource;
@@ -17,12 +19,15 @@ import org.lockspring.testing.UsesServer;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.test.util.ReflectionTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** A table in another schema keeps the library from looking for a duplicate early. */
 @Tag("slow")
 class TenantSchemaTests {
+
+	private static final int TENANTS = 10;
 
 	@Test
 	@UsesServer("postgresql")
@@ -82,6 +87,34 @@ class TenantSchemaTests {
 			try (Connection connection = druid.getConnection()) {
 				assertThat(TableLookup.isAmbiguous(connection, name, 1)).isFalse();
 			}
+		}
+	}
+
+	/** Reading all roles again for each tenant's table takes seconds with a thousand. */
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	@UsesServer("postgresql")
+	void lookupReadsTheRolesOnceAndStopsAtTwoTables(boolean member) throws SQLException {
+		String name = newName();
+		DriverManagerDataSource database = Engine.POSTGRESQL.freshDatabase();
+		try (Connection admin = database.getConnection()) {
+			JdbcTemplate jdbc = DatabaseFixture.on(admin);
+			jdbc.execute("CREATE USER @ NOINHERIT; CREATE TABLE @ (id INT PRIMARY KEY)".replace("@", name));
+			for (int tenant = 0; tenant < TENANTS; tenant++) {
+				jdbc.execute(("CREATE ROLE # " + (member ? "ROLE @" : "") + "; CREATE SCHEMA AUTHORIZATION #; "
+						+ "CREATE TABLE #.@ (id INT PRIMARY KEY); GRANT ALL ON #.@ TO #")
+					.replace("#", "@_" + tenant)
+					.replace("@", name));
+			}
+		}
+		try (Connection connection = database.getConnection(name, "")) {
+			connection.setAutoCommit(false);
+			Supplier<Long> scans = () -> DatabaseFixture.on(connection)
+				.queryForObject("SELECT seq_scan FROM pg_stat_xact_sys_tables WHERE relname = 'pg_authid'", Long.class);
+			long before = scans.get();
+			List<?> schemas = ReflectionTestUtils.invokeMethod(TableLookup.class, "schemasWith", connection, name);
+			assertThat(schemas).hasSize(member ? 2 : 1);
+			assertThat(scans.get() - before).isOne();
 		}
 	}
 

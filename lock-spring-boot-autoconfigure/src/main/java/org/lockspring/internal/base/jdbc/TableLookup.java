@@ -14,12 +14,17 @@ import org.jspecify.annotations.Nullable;
 /** Looks for a table without a statement on it, whose error could end a transaction. */
 public final class TableLookup {
 
-	/** The driver lists all tables. An aspect may switch to any role of the user. */
+	/**
+	 * The driver lists all tables. An aspect may switch to any role of the user. The
+	 * array keeps the server from computing those roles again for each table.
+	 */
 	private static final String POSTGRESQL = """
 			SELECT n.nspname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 			WHERE c.relname = ? AND (pg_table_is_visible(c.oid) OR EXISTS (
-				SELECT r.oid FROM pg_catalog.pg_roles r WHERE pg_has_role(session_user, r.oid, 'MEMBER')
-				AND has_schema_privilege(r.oid, n.oid, 'USAGE') AND has_any_column_privilege(r.oid, c.oid, 'INSERT')))""";
+				SELECT r.id FROM unnest(ARRAY(
+					SELECT oid FROM pg_catalog.pg_roles WHERE pg_has_role(session_user, oid, 'MEMBER'))) AS r (id)
+				WHERE has_schema_privilege(r.id, n.oid, 'USAGE') AND has_any_column_privilege(r.id, c.oid, 'INSERT')))
+			LIMIT 2""";
 
 	/** The driver may list only the tables of the current database. */
 	private static final String MYSQL = "SELECT table_schema FROM information_schema.tables WHERE table_name = ?";
@@ -79,7 +84,9 @@ public final class TableLookup {
 		return columns != keyColumns;
 	}
 
-	/** Return the schemas in which the user may be able to use a table. */
+	/**
+	 * Return the schemas in which the user may be able to use a table, or two of them.
+	 */
 	private static List<@Nullable String> schemasWith(Connection connection, String name) throws SQLException {
 		List<@Nullable String> schemas = new ArrayList<>();
 		String product = connection.getMetaData().getDatabaseProductName();
