@@ -326,7 +326,7 @@ final class JdbcSession implements TransactionSession {
 		}
 		else if (aborted && OpenTransaction.isCurrent(this.dataSource)) {
 			// A rollback to a savepoint may still repair it
-			LostTransactions.checkBeforeCommit("SELECT 1");
+			LostTransactions.checkBeforeCommit();
 		}
 	}
 

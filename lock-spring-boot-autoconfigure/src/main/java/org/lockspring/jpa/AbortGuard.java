@@ -1,6 +1,7 @@
 package org.lockspring.jpa;
 
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
@@ -13,9 +14,12 @@ import java.util.stream.Stream;
 import org.hibernate.PessimisticLockException;
 import org.hibernate.dialect.CockroachDialect;
 import org.hibernate.dialect.Dialect;
+import org.hibernate.dialect.MySQLDialect;
 import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.exception.LockAcquisitionException;
+
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Keeps a failed read from aborting the caller's transaction, as it would on PostgreSQL.
@@ -28,6 +32,11 @@ final class AbortGuard implements AutoCloseable {
 
 	/** SQL states for connections, rollbacks, resources, timeouts and cancellation. */
 	private static final String OUTAGES = "(08|40|53|55|57|70|HYT).*";
+
+	/**
+	 * In MySQL and MariaDB, it rolls back only the statement, unless a setting says so.
+	 */
+	private static final int LOCK_WAIT_TIMEOUT = 1205;
 
 	private final EventSource session;
 
@@ -61,13 +70,30 @@ final class AbortGuard implements AutoCloseable {
 	void recover(Throwable failure) {
 		if (failure instanceof RuntimeException thrown && causes(failure).anyMatch(AbortGuard::isOutage)) {
 			// The caller may catch it, and try to commit
-			if (this.session.isTransactionInProgress()
-					&& (this.active || causes(failure).noneMatch(SQLTimeoutException.class::isInstance))) {
+			if (this.session.isTransactionInProgress() && mayHaveLostWrites(failure)) {
 				this.session.markForRollbackOnly();
 			}
 			throw thrown;
 		}
 		run(this.ownTransaction ? this.connection::rollback : () -> execute("ROLLBACK TO " + SAVEPOINT));
+	}
+
+	private boolean mayHaveLostWrites(Throwable failure) {
+		if (this.active) {
+			return !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+		}
+		if (this.session.getJdbcServices().getDialect() instanceof MySQLDialect && causes(failure)
+			.anyMatch((cause) -> cause instanceof SQLException sql && sql.getErrorCode() == LOCK_WAIT_TIMEOUT)) {
+			try (Statement statement = this.connection.createStatement();
+					ResultSet setting = statement.executeQuery("SELECT @@innodb_rollback_on_timeout")) {
+				return !setting.next() || setting.getBoolean(1);
+			}
+			catch (SQLException ex) {
+				failure.addSuppressed(ex);
+				return true;
+			}
+		}
+		return causes(failure).noneMatch(SQLTimeoutException.class::isInstance);
 	}
 
 	private static Stream<Throwable> causes(Throwable failure) {

@@ -47,6 +47,13 @@ class JpaAccounts {
 		return entities;
 	}
 
+	/** Stands for a cache, or an earlier transaction of the same persistence context. */
+	static void loadWithoutItsRow(Instance instance, int account) {
+		SharedEntityManagerCreator.createSharedEntityManager(instance.get(EntityManagerFactory.class))
+			.createNativeQuery("SELECT %d AS id, 0 AS balance".formatted(account), Account.class)
+			.getSingleResult();
+	}
+
 	@Entity
 	@Table(name = "account")
 	static class Account {

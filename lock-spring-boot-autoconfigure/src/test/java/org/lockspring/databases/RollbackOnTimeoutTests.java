@@ -126,6 +126,11 @@ class RollbackOnTimeoutTests {
 					() -> this.fenced.methods().once(key, Methods.NOTHING));
 		}
 
+		@Test
+		void caughtTimeoutOfARefreshDoesNotSplitTheTransaction() throws SQLException {
+			assertThat(CaughtFailureTests.transferAroundARefreshThatTimesOut(this)).isFalse();
+		}
+
 		private String heldKey() {
 			String key = newKey();
 			this.callers.hold((pause) -> this.transaction.methods().now(key, pause));

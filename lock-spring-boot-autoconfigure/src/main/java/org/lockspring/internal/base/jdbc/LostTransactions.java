@@ -52,7 +52,7 @@ public final class LostTransactions {
 			if (connection.isClosed() || connection.getAutoCommit()) {
 				return;
 			}
-			checkBeforeCommit("");
+			TransactionState.status().ifPresent((status) -> TransactionState.checkLast(new Check(status, "")));
 			logger.warn("A statement of the lock has failed, and its transaction may be lost. The connection is "
 					+ "closed, so that the rest of the transaction cannot commit: " + error.getMessage());
 			// Some drivers ignore the abort, and one with a pool takes a close for a
@@ -67,15 +67,21 @@ public final class LostTransactions {
 	}
 
 	/**
-	 * Check that the thread's transaction is still usable before it commits. A commit can
-	 * silently do nothing: on PostgreSQL after an error, and with MariaDB's driver 3.4.1
-	 * on a closed connection.
-	 * @param query must succeed; empty to only ask the driver
+	 * Let the commit of the thread's transaction fail if an error has aborted it. A
+	 * read-only transaction has nothing to lose.
 	 */
-	public static void checkBeforeCommit(String query) {
-		TransactionState.status().ifPresent((status) -> TransactionState.checkLast(new Check(status, query)));
+	public static void checkBeforeCommit() {
+		TransactionState.status()
+			.filter((status) -> !status.isReadOnly())
+			.ifPresent((status) -> TransactionState.checkLast(new Check(status, "SELECT 1")));
 	}
 
+	/**
+	 * A commit can silently do nothing: on PostgreSQL after an error, and with MariaDB's
+	 * driver 3.4.1 on a closed connection.
+	 *
+	 * @param query must succeed; empty to only ask the driver
+	 */
 	private record Check(TransactionStatus transaction, String query) implements Runnable {
 
 		@Override
