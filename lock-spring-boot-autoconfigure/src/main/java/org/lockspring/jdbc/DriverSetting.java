@@ -5,10 +5,13 @@ import java.util.regex.Pattern;
 /** The settings that change what fencing may do, as the driver shows them in its URL. */
 enum DriverSetting {
 
-	/** MariaDB's driver takes one ended connection for a dead server, and avoids it. */
-	FAILOVER("jdbc:mariadb:[a-z-]+://"),
+	/**
+	 * MariaDB's driver takes one ended connection for a dead server, and moves to another
+	 * host, if it knows one. In the mode for Aurora, it finds the others itself.
+	 */
+	FAILOVER("jdbc:mariadb:(?:aurora:|[a-z-]+://[^?]*,)"),
 
-	/** It also sends a lost transaction again, and ignores the update counts. */
+	/** It sends a lost transaction again, and ignores the update counts. */
 	REPLAY("jdbc:mariadb:[a-z-]+://.*[?&]transactionReplay=true"),
 
 	/** MySQL's driver closes the connection instead of cancelling a statement. */

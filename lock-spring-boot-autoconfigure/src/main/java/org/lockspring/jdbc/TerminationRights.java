@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
+import org.lockspring.internal.base.failure.ConnectionErrors;
 import org.lockspring.internal.base.jdbc.TerminationSettings;
 import org.lockspring.internal.base.report.AlreadyLogged;
 import org.lockspring.internal.base.report.Report;
@@ -40,8 +41,9 @@ final class TerminationRights {
 	private static final Duration DENIAL_MEMORY = Duration.ofHours(1);
 
 	private static final Report FAILOVER = spared("failover",
-			"in its failover modes, MariaDB's driver would take an ended connection for a dead server, and write to another one",
-			"For takeovers, use a URL without a failover mode, whose address follows the primary");
+			"in its failover modes, MariaDB's driver would take an ended connection for a dead server, and write to "
+					+ "another one or replay the transaction",
+			"For takeovers, use a URL without transactionReplay, and with one host, whose address follows the primary");
 
 	private static final Report FATAL_TIMEOUT = spared("query-timeout",
 			"with queryTimeoutKillsConnection, the next holder would lose its connection after a second",
@@ -74,7 +76,7 @@ final class TerminationRights {
 
 	/** Return whether a session's driver tolerates that its connection is ended. */
 	boolean survivesTermination(JdbcSession session) {
-		return lacks(session, DriverSetting.FAILOVER, FAILOVER);
+		return lacks(session, DriverSetting.FAILOVER, FAILOVER) && lacks(session, DriverSetting.REPLAY, FAILOVER);
 	}
 
 	/**
@@ -129,8 +131,10 @@ final class TerminationRights {
 
 	/** Return the caller's exception for an error of a statement with a mark. */
 	RuntimeException explain(FenceClaim claim, DataAccessException error) {
-		// An aborted transaction and a pool's closed connection have no vendor code
-		int code = (error.getCause() instanceof SQLException sql) ? sql.getErrorCode() : 0;
+		// An aborted transaction and a pool's closed connection have no vendor code. A
+		// read-only server would refuse a plain claim too
+		int code = (error.getCause() instanceof SQLException sql
+				&& !ConnectionErrors.isReadOnly(sql.getSQLState(), sql.getErrorCode())) ? sql.getErrorCode() : 0;
 		return (NO_CONNECTION_TO_CANCEL.contains(code) || (code != 0 && error instanceof UncategorizedSQLException))
 				? refusal(claim, error) : error;
 	}

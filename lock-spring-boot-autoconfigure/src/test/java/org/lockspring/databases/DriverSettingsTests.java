@@ -27,6 +27,7 @@ import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.dao.TransientDataAccessException;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -52,6 +53,10 @@ class DriverSettingsTests {
 			full  ended  jdbc:mariadb://a,b/bank
 			full  ended  jdbc:mariadb://a/bank?useServerPrepStmts=true&useBulkStmts=true
 			full  ended  jdbc:mariadb://a/bank?useAffectedRows=true&rewriteBatchedStatements=true&useLocalSessionState=true&disablePipeline=true
+			usual ended  jdbc:mariadb:sequential://a/bank
+			full  spared jdbc:mariadb:sequential://a/bank?transactionReplay=true
+			full  ended  jdbc:mariadb:loadbalance://a/bank
+			full  ended  jdbc:mariadb:replication://a/bank
 			full  spared jdbc:mariadb:sequential://a,b/bank
 			usual spared jdbc:mariadb:sequential://a,b/bank?transactionReplay=true
 			full  spared jdbc:mariadb:loadbalance://a,a/bank
@@ -147,6 +152,7 @@ class DriverSettingsTests {
 		@ParameterizedTest(name = "{0}")
 		@MethodSource("settings")
 		void stalledHolderIsEndedOrSparedAndStaysOnThePrimary(String url, boolean spared, CapturedOutput output) {
+			boolean reconnects = url.matches("jdbc:mariadb:\\w+://.*");
 			AtomicInteger onStandby = new AtomicInteger();
 			String[] properties = { TERMINATES, "lock.fencing.claim-timeout=2s", "lock.on-mistake=fail" };
 			try (FaultProxy primary = FaultProxy.to("127.0.0.1", port());
@@ -161,6 +167,11 @@ class DriverSettingsTests {
 				String key = newKey();
 				Holder holder = this.callers.hold((pause) -> stalled.methods().now(key, () -> {
 					pause.run();
+					if (reconnects && !spared) {
+						// The holder ignores the error, and its next statement succeeds
+						assertThatExceptionOfType(TransientDataAccessException.class)
+							.isThrownBy(() -> stalled.add(1, 1));
+					}
 					stalled.add(1, 1);
 				}));
 				successor.expire(key);
@@ -172,7 +183,7 @@ class DriverSettingsTests {
 				}
 				else {
 					next.assertSucceeds();
-					holder.resumeAndFailWith(LockLostException.class);
+					holder.resumeAndFailWith(reconnects ? StaleFencingTokenException.class : LockLostException.class);
 				}
 				IntStream.range(0, 5).forEach((i) -> stalled.methods().now(newKey(), () -> stalled.add(1, 100)));
 				assertThat(stalled.balance(1)).isEqualTo(spared ? 501 : 510);

@@ -20,6 +20,7 @@ import com.zaxxer.hikari.HikariConfigMXBean;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.base.failure.ConnectionErrors;
 import org.lockspring.internal.base.jdbc.DruidConnections;
 import org.lockspring.internal.base.jdbc.OwnPool;
 
@@ -45,9 +46,6 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	/** Every connection to an unnamed H2 database opens a database of its own. */
 	private static final Pattern PRIVATE_DATABASE = Pattern.compile("jdbc:h2:mem:(;.*)?");
-
-	/** The standard's SQL state, and the codes of MySQL and MariaDB. */
-	private static final Pattern READ_ONLY = Pattern.compile("25006 .*|HY000 (1290|1836)");
 
 	private final DataSource origin;
 
@@ -151,7 +149,7 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		// MySQL's driver reports a silent socket as the timeout of its statement
 		return ex instanceof QueryTimeoutException || ex.contains(SocketTimeoutException.class)
 				|| (ex.getMostSpecificCause() instanceof SQLException cause
-						&& READ_ONLY.matcher(cause.getSQLState() + " " + cause.getErrorCode()).matches());
+						&& ConnectionErrors.isReadOnly(cause.getSQLState(), cause.getErrorCode()));
 	}
 
 	@Override
