@@ -320,7 +320,7 @@ class ArchitectureTests {
 		.resideInAnyPackage("..util..", "..common..", "..support..", "..impl..");
 
 	@ArchTest
-	static final ArchRule stateKnowsNoWallClock = noClasses().that(areNotForPeople())
+	static final ArchRule stateKnowsNoWallClock = noClasses().that(needAnExactTime())
 		.should()
 		.accessTargetWhere(readsTheWallClock())
 		.orShould()
@@ -708,10 +708,10 @@ class ArchitectureTests {
 				JavaClass::getName);
 	}
 
-	/** An entry tells people since when a lock is held. */
-	private static DescribedPredicate<JavaClass> areNotForPeople() {
-		return DescribedPredicate.describe("do not describe the holder to people",
-				(type) -> !Set.of("LockHolder", "Owners").contains(type.getSimpleName()));
+	/** An entry tells people since when a lock is held, and a turn only saves work. */
+	private static DescribedPredicate<JavaClass> needAnExactTime() {
+		return DescribedPredicate.describe("would be harmed by a wrong time",
+				(type) -> !Set.of("LockHolder", "Owners", "CleanupTurn").contains(type.getSimpleName()));
 	}
 
 	private static DescribedPredicate<JavaAccess<?>> readsTheWallClock() {

@@ -23,6 +23,10 @@ record HeldEntries(LockTable table) {
 	// Unlike a parameter, a literal time tells the planner how few rows match
 	private static final RowFilter HELD = new RowFilter("lock_entry", List.of("name"), "expires_at > {start}");
 
+	/** A dialect that has replaced {@code NOW} may still lack a query for it. */
+	private static final String CLOCK = "SELECT {now} FROM lock_entry WHERE name >= :first AND name < :end "
+			+ "ORDER BY name {limit}";
+
 	private static final String FIND = "SELECT name, owner, token, expires_at - {now} FROM lock_entry "
 			+ "WHERE %s AND expires_at > {now} ORDER BY name {limit}";
 
@@ -36,8 +40,13 @@ record HeldEntries(LockTable table) {
 
 	List<StoredLock> findAll(String prefix, int limit) {
 		Map<String, Object> range = SqlKey.range(prefix);
+		range.put("rows", 1);
+		List<SqlRow> clock = read(CLOCK, range);
+		if (clock.isEmpty()) {
+			return List.of();
+		}
 		range.put("rows", Math.max(1, limit));
-		range.put("start", read("{clock}", Map.of()).get(0).number(0));
+		range.put("start", clock.get(0).number(0));
 		return this.table.call(FAILURE, (session) -> scan(session, range))
 			.orElseGet(() -> walk(new KeyWindows(HELD, prefix, range, this::read), limit))
 			.stream()

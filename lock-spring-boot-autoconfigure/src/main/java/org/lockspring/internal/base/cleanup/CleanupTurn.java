@@ -9,10 +9,10 @@ import org.apache.commons.logging.LogFactory;
 import org.lockspring.sql.SqlKey;
 
 /**
- * Lets only one process clean a large namespace in each hour of the database's clock.
- * That process inserts a row that is named after the hour. The row sorts before the
- * locks, so only the next pass deletes it. This merely saves work: concurrent passes do
- * no harm.
+ * Lets only one process clean a large namespace in each hour. That process inserts a row
+ * that is named after the hour. The row sorts before the locks, so only the next pass
+ * deletes it. This merely saves work: concurrent passes do no harm. So the JVM's clock
+ * suffices, and a dialect needs no query for the database's.
  */
 final class CleanupTurn {
 
@@ -26,10 +26,6 @@ final class CleanupTurn {
 	private final String insert;
 
 	private final String namespace;
-
-	private long startMicros;
-
-	private long startNanos;
 
 	/** The last row that the latest pass of this process has tried to insert. */
 	private String own = "";
@@ -45,8 +41,6 @@ final class CleanupTurn {
 		if (this.insert.isEmpty()) {
 			return true;
 		}
-		this.startMicros = target.session().query("{clock}").get(0).number(0);
-		this.startNanos = System.nanoTime();
 		boolean again = current().equals(this.own);
 		this.own = "";
 		return again || target.session()
@@ -75,8 +69,7 @@ final class CleanupTurn {
 	}
 
 	private String current() {
-		return this.namespace + "#cleanup-"
-				+ TimeUnit.MICROSECONDS.toHours(this.startMicros + (System.nanoTime() - this.startNanos) / 1000);
+		return this.namespace + "#cleanup-" + TimeUnit.MILLISECONDS.toHours(System.currentTimeMillis());
 	}
 
 }
