@@ -2,6 +2,8 @@ package org.lockspring.zookeeper;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
@@ -35,16 +37,38 @@ final class SilentConnection {
 		if (Timeouts.await(response, timeout.dividedBy(8))) {
 			return;
 		}
-		CompletableFuture<KeeperState> state = new CompletableFuture<>();
-		try (ZooKeeper probe = new ZooKeeper(address, client.getSessionTimeout(),
-				(event) -> state.complete(event.getState()), client.getClientConfig())) {
-			if (Timeouts.await(state, timeout) && probe.getState().isConnected()
-					&& !Timeouts.await(response, timeout.dividedBy(8))) {
+		CompletableFuture<Boolean> connected = new CompletableFuture<>();
+		List<ZooKeeper> probes = new ArrayList<>();
+		try {
+			// One client would pick a member at random, perhaps the silent one
+			for (String member : address.split("/", 2)[0].split(",", -1)) {
+				if (!member.isBlank()) {
+					probes.add(new ZooKeeper(member.strip(), client.getSessionTimeout(), (event) -> {
+						if (event.getState() == KeeperState.SyncConnected) {
+							connected.complete(true);
+						}
+					}, client.getClientConfig()));
+				}
+			}
+			if (Timeouts.await(connected, timeout) && !Timeouts.await(response, timeout.dividedBy(8))) {
 				client.getTestable().closeSocket();
 			}
 		}
-		catch (IOException | InterruptedException ex) {
+		catch (IOException ex) {
 			logger.debug("The connection to ZooKeeper cannot be checked", ex);
+		}
+		finally {
+			// A silent probe takes up to a session timeout to close
+			probes.forEach((probe) -> LibraryTimer.execute(() -> close(probe)));
+		}
+	}
+
+	private static void close(ZooKeeper probe) {
+		try {
+			probe.close();
+		}
+		catch (InterruptedException ex) {
+			Thread.currentThread().interrupt();
 		}
 	}
 

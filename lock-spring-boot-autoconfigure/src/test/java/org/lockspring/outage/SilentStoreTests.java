@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.EtcdServer;
@@ -125,6 +126,22 @@ class SilentStoreTests {
 			recover(locks);
 			await().until(() -> relay.connections() == 1);
 			assertThat(changes).doesNotContain(ConnectionState.SUSPENDED);
+		}
+
+		/** As when the first probe picks the silent member of an ensemble. */
+		@Test
+		void holderKeepsItsLockAlthoughAProbeGetsNoResponse() {
+			LockTemplate locks = instance().getBean(LockTemplate.class);
+			recover(locks);
+			FaultProxy relay = this.relays.get(this.server.getPort());
+			closeAtTheEnd(relay::heal);
+			try (LockLease job = locks.acquireDetached(LockRequest.of("job"))) {
+				relay.blackhole();
+				await().until(() -> relay.accepted() > 1);
+				relay.silence();
+				recover(locks);
+				assertRenewed(locks, job);
+			}
 		}
 
 		/** Calls fail at once while the client reconnects. The holder shows a delay. */
