@@ -213,10 +213,10 @@ class ArchitectureTests {
 	 * server, and that no declaration could make right.
 	 */
 	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedKeys#timedOut", "CacheRepair#apply",
-			"Campaign#awaitDecision", "FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon",
-			"LeaseLoss#publish", "LeaderElection#failed", "LeaderElection#revoke", "LeaseObservers#call",
-			"LettuceCommands#reconnect", "ListenerGuard#abandon", "ListenerGuard#committed", "ListenerGuard#pause",
-			"LockLines#reportMaxHold", "LockLines#reportWait",
+			"Campaign#awaitDecision", "FactoryConnections#accept", "FenceClaim#requireAccepted",
+			"FencedR2dbcTransactionManager#abandon", "LeaseLoss#publish", "LeaderElection#failed",
+			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
+			"ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#cancel",
 			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",

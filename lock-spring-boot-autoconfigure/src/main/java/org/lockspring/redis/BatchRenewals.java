@@ -62,7 +62,7 @@ final class BatchRenewals {
 		for (int i = 0; i < batch.size(); i++) {
 			int index = i;
 			Renewal renewal = batch.get(i);
-			CompletableFuture<Long> found = sent.thenApply((answer) -> number(answer.get(index)));
+			CompletableFuture<Long> found = sent.thenApply((answer) -> number(renewal, answer.get(index)));
 			answers.put(renewal, entry(renewal).renewed((batch.size() > 1) ? confirm(renewal, found) : found));
 		}
 	}
@@ -88,14 +88,14 @@ final class BatchRenewals {
 	 * Return one answer of the script, which continues after an error and returns its
 	 * text in place of a number.
 	 */
-	private Long number(@Nullable Object answer) {
+	private Long number(Renewal renewal, @Nullable Object answer) {
 		if (answer instanceof Long number) {
 			return number;
 		}
 		String error = (answer instanceof byte[] bytes) ? new String(bytes, StandardCharsets.UTF_8)
 				: String.valueOf(answer);
 		RedisSystemException failure = new RedisSystemException(error, null);
-		this.commands.failed(failure);
+		this.commands.failed(entry(renewal).name(), failure);
 		throw failure;
 	}
 

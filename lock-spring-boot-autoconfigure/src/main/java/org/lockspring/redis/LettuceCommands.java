@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import io.lettuce.core.AbstractRedisAsyncCommands;
@@ -51,6 +52,8 @@ final class LettuceCommands extends LockCommands {
 	 */
 	private final boolean reusable;
 
+	private final FactoryConnections application;
+
 	private final SpareConnection spare;
 
 	private final AtomicBoolean reconnecting = new AtomicBoolean();
@@ -63,7 +66,8 @@ final class LettuceCommands extends LockCommands {
 	LettuceCommands(LettuceConnectionFactory connectionFactory) {
 		super(connectionFactory);
 		this.connectionFactory = connectionFactory;
-		this.spare = new SpareConnection(connectionFactory);
+		this.application = new FactoryConnections(connectionFactory);
+		this.spare = new SpareConnection(connectionFactory, this.application);
 		LettuceClientConfiguration configuration = connectionFactory.getClientConfiguration();
 		boolean timed = configuration.getClientOptions()
 			.map((options) -> options.getTimeoutOptions().isTimeoutCommands())
@@ -74,23 +78,32 @@ final class LettuceCommands extends LockCommands {
 	}
 
 	@Override
-	CompletableFuture<Boolean> set(byte[] key, byte[] value, long ttlMillis) {
-		var commands = commands();
-		return (commands == null) ? super.set(key, value, ttlMillis)
-				: withTimeout(commands.set(key, value, SetArgs.Builder.nx().px(ttlMillis))).thenApply(Objects::nonNull);
+	CompletableFuture<Boolean> set(String name, byte[] value, long ttlMillis) {
+		var response = send(name, (commands) -> commands.set(bytes(name), value, SetArgs.Builder.nx().px(ttlMillis)));
+		return (response == null) ? super.set(name, value, ttlMillis) : response.thenApply(Objects::nonNull);
 	}
 
 	@Override
-	<T> CompletableFuture<T> evaluate(RedisScript<T> script, boolean known, int keys, byte[][] keysAndArgs) {
-		var commands = commands();
-		if (commands == null) {
-			return super.evaluate(script, known, keys, keysAndArgs);
-		}
+	<T> CompletableFuture<T> evaluate(String name, RedisScript<T> script, boolean known, int keys,
+			byte[][] keysAndArgs) {
 		ScriptOutputType type = LettuceConverters.toScriptOutputType(ReturnType.fromJavaType(script.getResultType()));
 		byte[][] keysOnly = Arrays.copyOf(keysAndArgs, keys);
 		byte[][] args = Arrays.copyOfRange(keysAndArgs, keys, keysAndArgs.length);
-		return withTimeout(known ? commands.evalsha(script.getSha1(), type, keysOnly, args)
-				: commands.eval(script.getScriptAsString(), type, keysOnly, args));
+		CompletableFuture<T> response = send(name,
+				(commands) -> known ? commands.evalsha(script.getSha1(), type, keysOnly, args)
+						: commands.eval(script.getScriptAsString(), type, keysOnly, args));
+		return (response == null) ? super.evaluate(name, script, known, keys, keysAndArgs) : response;
+	}
+
+	/**
+	 * Send a request on the spare or the shared connection.
+	 * @return {@code null} if each request needs a connection of its own
+	 */
+	private <T extends @Nullable Object> @Nullable CompletableFuture<T> send(String name,
+			Function<RedisClusterAsyncCommands<byte[], byte[]>, RedisFuture<T>> request) {
+		CompletableFuture<T> response = this.spare.send(name, (commands) -> withTimeout(request.apply(commands)));
+		return (response == null && this.connectionFactory.getShareNativeConnection())
+				? withTimeout(request.apply(sharedCommands())) : response;
 	}
 
 	private <T extends @Nullable Object> CompletableFuture<T> withTimeout(RedisFuture<T> answer) {
@@ -102,7 +115,7 @@ final class LettuceCommands extends LockCommands {
 	@Override
 	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
 		boolean mayBlock = this.reusable ? !isOpen(this.shared) : this.connectionFactory.getValidateConnection();
-		return (mayBlock && this.spare.commands() == null)
+		return (mayBlock && !this.spare.isInUse())
 				? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get, LibraryTimer::execute)
 				: command.get();
 	}
@@ -119,17 +132,11 @@ final class LettuceCommands extends LockCommands {
 	}
 
 	/**
-	 * Return the spare or the shared connection. The factory is asked only if necessary,
-	 * because it creates a connection object whose cost for the client is about that of a
-	 * command.
-	 * @return {@code null} if each command needs a connection of its own
+	 * The factory is asked only if necessary, because it creates a connection object
+	 * whose cost for the client is about that of a command.
 	 */
 	@SuppressWarnings("unchecked")
-	private @Nullable RedisClusterAsyncCommands<byte[], byte[]> commands() {
-		RedisClusterAsyncCommands<byte[], byte[]> own = this.spare.commands();
-		if (own != null || !this.connectionFactory.getShareNativeConnection()) {
-			return own;
-		}
+	private RedisClusterAsyncCommands<byte[], byte[]> sharedCommands() {
 		RedisClusterAsyncCommands<byte[], byte[]> last = this.shared;
 		if (last != null && isOpen(last)) {
 			return last;
@@ -142,13 +149,9 @@ final class LettuceCommands extends LockCommands {
 		}
 	}
 
-	/**
-	 * Leave a connection that is silent, or leads to a replica. After a failover, the
-	 * address can belong to another server, but the connection to the former master stays
-	 * open.
-	 */
+	/** Leave a connection that is silent, or leads to a replica. */
 	@Override
-	void failed(Throwable failure) {
+	void failed(String name, Throwable failure) {
 		if (RedisFailure.UNKNOWN_SCRIPT.isIn(failure)) {
 			// The script's text must follow on this connection, before later commands
 			return;
@@ -160,20 +163,16 @@ final class LettuceCommands extends LockCommands {
 				&& this.reconnecting.compareAndSet(false, true)) {
 			this.reconnectedAt = System.nanoTime();
 			// The caller can be a thread of the client
-			LibraryTimer.execute(() -> reconnect(replica));
+			LibraryTimer.execute(() -> reconnect(WriteProbe.of(name), replica));
 		}
 	}
 
-	private void reconnect(boolean replica) {
+	private void reconnect(WriteProbe probe, boolean replica) {
 		try {
-			if (replica && this.connectionFactory.getShareNativeConnection()) {
-				logger.warn("Redis is a replica that accepts no writes. The shared connection is opened again, "
-						+ "because its address may belong to another server now");
-				this.connectionFactory.resetConnection();
+			if (replica) {
+				this.application.accept(probe, Duration.ofNanos(MIN_RECONNECT_INTERVAL));
 			}
-			if (!replica || !this.reusable || this.spare.commands() != null) {
-				this.spare.replace(replica ? null : commands());
-			}
+			this.spare.replace(probe);
 		}
 		catch (RuntimeException ex) {
 			logger.debug("No new connection to Redis can be opened", ex);

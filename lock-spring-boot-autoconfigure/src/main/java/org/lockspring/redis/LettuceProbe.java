@@ -84,7 +84,7 @@ final class LettuceProbe {
 						&& single.getConnectionState().getNegotiatedProtocolVersion() == ProtocolVersion.RESP3);
 	}
 
-	private static StatefulConnection<?, ?> stateful(RedisConnection connection) {
+	static StatefulConnection<?, ?> stateful(RedisConnection connection) {
 		return ((AbstractRedisAsyncCommands<?, ?>) connection.getNativeConnection()).getConnection();
 	}
 

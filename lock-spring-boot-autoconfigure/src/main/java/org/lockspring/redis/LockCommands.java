@@ -70,7 +70,7 @@ class LockCommands {
 	 * @return whether the key did not exist
 	 */
 	final CompletableFuture<Boolean> setIfAbsent(String key, String value, long ttlMillis) {
-		return call(() -> set(bytes(key), bytes(value), ttlMillis));
+		return call(key, () -> set(key, bytes(value), ttlMillis));
 	}
 
 	/**
@@ -93,9 +93,10 @@ class LockCommands {
 		byte[][] bytes = new byte[keysAndArgs.length][];
 		Arrays.setAll(bytes, (i) -> bytes(keysAndArgs[i]));
 		boolean known = this.cached.contains(script);
-		CompletableFuture<T> answer = untilMigrated(() -> evaluate(script, known, keys, bytes), pause)
+		String name = keysAndArgs[0];
+		CompletableFuture<T> answer = untilMigrated(name, () -> evaluate(name, script, known, keys, bytes), pause)
 			.exceptionallyCompose((ex) -> RedisFailure.UNKNOWN_SCRIPT.isIn(ex)
-					? afterAnswer(() -> untilMigrated(() -> evaluate(script, false, keys, bytes), pause))
+					? afterAnswer(() -> untilMigrated(name, () -> evaluate(name, script, false, keys, bytes), pause))
 					: CompletableFuture.failedFuture(ex));
 		return known ? answer : answer.thenApply((result) -> {
 			this.cached.add(script);
@@ -112,9 +113,9 @@ class LockCommands {
 	 * The clients follow a slot that has moved, but do not repeat a command while it
 	 * moves.
 	 */
-	private <T> CompletableFuture<T> untilMigrated(Supplier<CompletableFuture<T>> command, long pause) {
-		return call(command).exceptionallyCompose((ex) -> (pause <= LAST_PAUSE && RedisFailure.MIGRATING.isIn(ex))
-				? after(pause, () -> untilMigrated(command, 2 * pause)) : CompletableFuture.failedFuture(ex));
+	private <T> CompletableFuture<T> untilMigrated(String name, Supplier<CompletableFuture<T>> command, long pause) {
+		return call(name, command).exceptionallyCompose((ex) -> (pause <= LAST_PAUSE && RedisFailure.MIGRATING.isIn(ex))
+				? after(pause, () -> untilMigrated(name, command, 2 * pause)) : CompletableFuture.failedFuture(ex));
 	}
 
 	/** Send a command after a pause in milliseconds. */
@@ -123,7 +124,7 @@ class LockCommands {
 		return command.get();
 	}
 
-	private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> command) {
+	private <T> CompletableFuture<T> call(String name, Supplier<CompletableFuture<T>> command) {
 		CompletableFuture<T> sent;
 		try {
 			sent = command.get();
@@ -136,21 +137,25 @@ class LockCommands {
 				this.answered = true;
 			}
 			if (ex != null) {
-				failed(ex);
+				failed(name, ex);
 			}
 		});
 	}
 
 	@SuppressWarnings("deprecation") // Spring Data Redis 4.0 lacks the new method
-	CompletableFuture<Boolean> set(byte[] key, byte[] value, long ttlMillis) {
+	CompletableFuture<Boolean> set(String name, byte[] value, long ttlMillis) {
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {
 			return CompletableFuture.completedFuture(Boolean.TRUE.equals(connection.stringCommands()
-				.set(key, value, Expiration.milliseconds(ttlMillis), SetOption.SET_IF_ABSENT)));
+				.set(bytes(name), value, Expiration.milliseconds(ttlMillis), SetOption.SET_IF_ABSENT)));
 		}
 	}
 
-	/** Send {@code EVALSHA} if the server knows the script, otherwise {@code EVAL}. */
-	<T> CompletableFuture<T> evaluate(RedisScript<T> script, boolean known, int keys, byte[][] keysAndArgs) {
+	/**
+	 * Send {@code EVALSHA} if the server knows the script, otherwise {@code EVAL}.
+	 * @param name the first key
+	 */
+	<T> CompletableFuture<T> evaluate(String name, RedisScript<T> script, boolean known, int keys,
+			byte[][] keysAndArgs) {
 		ReturnType type = ReturnType.fromJavaType(script.getResultType());
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {
 			RedisScriptingCommands commands = connection.scriptingCommands();
@@ -160,13 +165,13 @@ class LockCommands {
 		}
 	}
 
-	void failed(Throwable failure) {
+	void failed(String name, Throwable failure) {
 	}
 
 	void close() {
 	}
 
-	private static byte[] bytes(String text) {
+	static byte[] bytes(String text) {
 		return text.getBytes(StandardCharsets.UTF_8);
 	}
 

@@ -1,9 +1,16 @@
 package org.lockspring.redis;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 import io.lettuce.core.AbstractRedisClient;
+import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.cluster.RedisClusterClient;
@@ -14,53 +21,82 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.base.reflection.PrivateMember;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.base.thread.LibraryTimer;
+import org.lockspring.redis.WriteProbe.Result;
 
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionProvider;
 import org.springframework.util.ClassUtils;
 
 /**
- * The connection to which the locks move when Lettuce's has failed them. That one stays
- * open for the application. Resetting the factory instead would not do: a pool returns
- * the same connection again, and a reset can deadlock with a reactive caller.
+ * The connection that the locks use while the application's does not work. They return as
+ * soon as that one accepts a write, or the factory has given it up, perhaps for another
+ * server.
  */
 final class SpareConnection {
 
 	private static final Log logger = LogFactory.getLog(SpareConnection.class);
 
 	/** If this is too short, the only cost is a needless connection. */
-	private static final Duration PING_TIME = Duration.ofMillis(250);
+	private static final Duration SILENCE = Duration.ofMillis(250);
+
+	/** In a Cluster, the first request to a node also connects to it. */
+	private static final Duration FIRST_REQUEST = Duration.ofSeconds(2);
+
+	private static final long PROBE_INTERVAL = Duration.ofSeconds(1).toNanos();
+
+	/** Each probe tests only one connection of a pool, and others may still be silent. */
+	private static final int PROBES_OF_A_POOL = 10;
 
 	/** For requests under way. Short, so that an outage does not pile up connections. */
 	private static final Duration CLOSE_DELAY = Duration.ofSeconds(2);
 
 	private final LettuceConnectionFactory factory;
 
+	private final FactoryConnections application;
+
+	/** Changed only under this object's monitor. */
 	private volatile @Nullable Open open;
 
 	private volatile boolean closed;
 
-	SpareConnection(LettuceConnectionFactory factory) {
+	/** Guarded by that monitor. There is one, so that probes do not enlarge a pool. */
+	private @Nullable Future<?> nextProbe;
+
+	SpareConnection(LettuceConnectionFactory factory, FactoryConnections application) {
 		this.factory = factory;
+		this.application = application;
 		// A subclass may send its commands to other servers than those of its client
 		this.closed = ClassUtils.getUserClass(factory) != LettuceConnectionFactory.class;
 	}
 
-	/** Return {@code null} while the locks use the connections of the factory. */
-	@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands() {
+	/** Return whether the locks get by without the factory. */
+	boolean isInUse() {
 		Open current = this.open;
-		// A factory that stops closes its client, and with it this connection
-		return (current != null && this.factory.isRunning() && current.client().equals(this.factory.getNativeClient()))
-				? current.commands() : null;
+		return current != null && current.isInUse();
 	}
 
 	/**
-	 * Move to a new connection. Blocks, and throws if Redis does not accept one.
-	 * @param used stays in use if it responds now, as after a pause of the server
+	 * Send a request about a lock, unless it belongs on a connection of the factory.
+	 * @return {@code null} in that case
+	 */
+	<T extends @Nullable Object> @Nullable CompletableFuture<T> send(String name,
+			Function<RedisClusterAsyncCommands<byte[], byte[]>, CompletableFuture<T>> request) {
+		Open current = this.open;
+		if (current == null || !current.serves(name)) {
+			return null;
+		}
+		CompletableFuture<T> response = request.apply(current.commands);
+		current.underWay.put(name, response);
+		return response.whenComplete((result, ex) -> current.underWay.remove(name, response));
+	}
+
+	/**
+	 * Move to a new connection if that passes a probe, and the present one still fails
+	 * it. Blocks, and throws if Redis does not accept a connection.
 	 */
 	@SuppressWarnings("unchecked")
-	void replace(@Nullable RedisClusterAsyncCommands<byte[], byte[]> used) {
+	void replace(WriteProbe probe) {
 		if (this.closed) {
 			return;
 		}
@@ -68,56 +104,165 @@ final class SpareConnection {
 		if (client instanceof RedisClusterClient cluster) {
 			cluster.refreshPartitions();
 		}
+		// Read first: after a later reset, the new connection may lead to a former server
+		StatefulConnection<?, ?> abandoned = this.application.shared();
 		StatefulConnection<byte[], byte[]> connection = ((LettuceConnectionProvider) PrivateMember.LETTUCE_CONNECTIONS
 			.get(this.factory, client, ByteArrayCodec.INSTANCE)
 			.orElseThrow()).getConnection(StatefulConnection.class);
-		if (connection instanceof StatefulRedisClusterConnection<byte[], byte[]> nodes) {
-			// A PING would test only one node
-			use(new Open(client, connection, nodes.async()));
-		}
-		else if (used != null && responds(used)) {
-			connection.close();
-		}
-		else {
-			use(new Open(client, connection, ((StatefulRedisConnection<byte[], byte[]>) connection).async()));
+		Open next = new Open(client, abandoned, connection, probe);
+		if (probe.run(connection, FIRST_REQUEST) != Result.ACCEPTED || presentAccepts(probe) || !use(next)) {
+			next.close();
 		}
 	}
 
-	private static boolean responds(RedisClusterAsyncCommands<byte[], byte[]> commands) {
-		return Timeouts.limit(commands.ping().toCompletableFuture(), PING_TIME)
-			.handle((pong, ex) -> ex == null || RedisFailure.ANSWERED.isIn(ex))
-			.join();
+	private boolean presentAccepts(WriteProbe probe) {
+		Open current = this.open;
+		if (current != null && current.isInUse()) {
+			return probe.run(current.connection, SILENCE) == Result.ACCEPTED;
+		}
+		// One connection of a pool says nothing about the one that has failed
+		return this.factory.getShareNativeConnection() && this.application.accept(probe, SILENCE);
 	}
 
-	private synchronized void use(Open next) {
+	private synchronized boolean use(Open next) {
+		if (this.closed || !next.followsFactory()) {
+			return false;
+		}
 		Open former = this.open;
+		if (former == null || !former.isInUse()) {
+			logger.warn("Requests have failed on the application's connection to Redis, so the locks use their own "
+					+ "until it works again");
+		}
 		this.open = next;
-		if (this.closed) {
-			close();
+		if (former != null) {
+			retire(former);
 		}
-		else if (former == null) {
-			logger.warn("Requests have failed on the application's connection to Redis, so the locks have opened "
-					+ "their own. If the application's commands keep timing out, enable keepAlive and "
-					+ "tcpUserTimeout in Lettuce's SocketOptions");
+		if (this.nextProbe == null) {
+			watch(PROBE_INTERVAL);
 		}
-		else if (former.client().equals(next.client())) {
-			var unused = former.connection().getResources().eventExecutorGroup().schedule(() -> {
-				var unusedClose = former.connection().closeAsync();
-			}, CLOSE_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+		return true;
+	}
+
+	private synchronized void watch(long delay) {
+		Open current = this.open;
+		this.nextProbe = (current == null || current.retired) ? null
+				: LibraryTimer.schedule(delay, () -> returnIfPossible(current));
+	}
+
+	/**
+	 * A probe of a silent connection waits for the whole timeout, and the next follows at
+	 * once. One is therefore pending when Lettuce reconnects, perhaps to another server.
+	 */
+	private void returnIfPossible(Open current) {
+		long start = System.nanoTime();
+		try {
+			if (!current.followsFactory() || applicationWorks(current)) {
+				giveUp(current);
+			}
 		}
+		finally {
+			watch(Math.max(0, start + PROBE_INTERVAL - System.nanoTime()));
+		}
+	}
+
+	private boolean applicationWorks(Open current) {
+		// In a Cluster, each further silent node would fail a call
+		WriteProbe probe = current.probe.ofAllMasters(current.connection);
+		current.passed = this.application.accept(probe, current.connection.getTimeout()) ? current.passed + 1 : 0;
+		return current.passed >= (this.factory.getShareNativeConnection() ? 1 : PROBES_OF_A_POOL);
+	}
+
+	private synchronized void giveUp(Open current) {
+		if (!current.retired && this.factory.isRunning()) {
+			logger.info("The locks use the application's connection to Redis again");
+		}
+		retire(current);
+	}
+
+	private synchronized void retire(Open former) {
+		if (!former.retired && !former.isClosed()) {
+			var unused = former.connection.getResources()
+				.eventExecutorGroup()
+				.schedule(former::close, CLOSE_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+		}
+		former.retired = true;
 	}
 
 	synchronized void close() {
 		Open current = this.open;
-		if (current != null && commands() != null) {
-			var unused = current.connection().closeAsync();
+		if (current != null) {
+			current.retired = true;
+			current.close();
+		}
+		if (this.nextProbe != null) {
+			this.nextProbe.cancel(false);
 		}
 		this.open = null;
 		this.closed = true;
 	}
 
-	private record Open(AbstractRedisClient client, StatefulConnection<byte[], byte[]> connection,
-			RedisClusterAsyncCommands<byte[], byte[]> commands) {
+	private final class Open {
+
+		private final AbstractRedisClient client;
+
+		/** The factory's shared connection, for which this one stands in. */
+		private final @Nullable StatefulConnection<?, ?> abandoned;
+
+		private final StatefulConnection<byte[], byte[]> connection;
+
+		private final RedisClusterAsyncCommands<byte[], byte[]> commands;
+
+		private final WriteProbe probe;
+
+		/** The latest request about each lock, until its response. */
+		private final Map<String, Future<?>> underWay = new ConcurrentHashMap<>();
+
+		/** The successful probes in a row. Only one probe runs at a time. */
+		private int passed;
+
+		/** Changed only under the monitor of the outer object. */
+		private volatile boolean retired;
+
+		Open(AbstractRedisClient client, @Nullable StatefulConnection<?, ?> abandoned,
+				StatefulConnection<byte[], byte[]> connection, WriteProbe probe) {
+			this.client = client;
+			this.abandoned = abandoned;
+			this.connection = connection;
+			this.commands = (connection instanceof StatefulRedisClusterConnection<byte[], byte[]> nodes) ? nodes.async()
+					: ((StatefulRedisConnection<byte[], byte[]>) connection).async();
+			this.probe = probe;
+		}
+
+		boolean isInUse() {
+			return !this.retired && followsFactory();
+		}
+
+		/**
+		 * A caller does not wait for its release. On another connection, its next
+		 * acquisition could overtake that release, and find the lock busy.
+		 */
+		boolean serves(String name) {
+			return (!this.retired || (this.underWay.containsKey(name) && !isClosed())) && followsFactory();
+		}
+
+		/** A factory that stops closes its client, and with it this connection. */
+		boolean followsFactory() {
+			LettuceConnectionFactory owner = SpareConnection.this.factory;
+			return owner.isRunning() && this.client.equals(owner.getNativeClient())
+					&& Objects.equals(this.abandoned, SpareConnection.this.application.shared());
+		}
+
+		boolean isClosed() {
+			return this.connection instanceof RedisChannelHandler<?, ?> handler && handler.isClosed();
+		}
+
+		void close() {
+			// Lettuce would log a WARN
+			if (!isClosed()) {
+				var unused = this.connection.closeAsync();
+			}
+		}
+
 	}
 
 }

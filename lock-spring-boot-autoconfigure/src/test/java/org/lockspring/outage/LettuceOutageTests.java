@@ -1,11 +1,9 @@
 package org.lockspring.outage;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-import io.lettuce.core.ReadFrom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,7 +11,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.FaultProxy;
@@ -26,11 +23,7 @@ import org.lockspring.testing.UsesServer;
 
 import org.springframework.context.ApplicationContext;
 import org.springframework.data.redis.connection.RedisConnection;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
 import org.springframework.util.StringUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,12 +32,10 @@ import static org.awaitility.Awaitility.await;
 /** Lettuce's setups and topologies, and what a recovery means for the application. */
 @Tag("slow")
 @UsesServer("redis")
-class LettuceOutageTests extends OutageFixture {
-
-	private static final Duration TIMEOUT = Duration.ofSeconds(2);
+class LettuceOutageTests extends LettuceFixture {
 
 	@ParameterizedTest
-	@EnumSource
+	@EnumSource(names = { "PLAIN", "POOLED", "UNSHARED", "REPLICA_READS" })
 	void locksLeaveASilentConnectionAndCloseTheirOwn(Setup setup) {
 		RedisServer server = closeAtTheEnd(RedisServer.start());
 		FaultProxy relay = closeAtTheEnd(FaultProxy.to(server));
@@ -77,11 +68,7 @@ class LettuceOutageTests extends OutageFixture {
 				relay.silence();
 				recover(locks);
 			}
-			RedisServer master = servers.server(i);
-			// A pending release would meet the replica first, and spare the next call
-			await().until(() -> master.info("db3").isEmpty());
-			relay.retarget(servers.server(i + 1).port());
-			master.command("REPLICAOF", "127.0.0.1", String.valueOf(servers.server(i + 1).port()));
+			failOver(relay, servers.server(i), servers.server(i + 1));
 			assertThat(recover(locks)).isPositive();
 		}
 	}
@@ -156,39 +143,6 @@ class LettuceOutageTests extends OutageFixture {
 					(System.nanoTime() - start) / 1e9);
 			assertRenewed(locks, job);
 		}
-	}
-
-	private RedisLockBackend backend(LettuceConnectionFactory factory) {
-		return closeAtTheEnd(new RedisLockBackend(factory, Duration.ofHours(1), "the relay"));
-	}
-
-	private LockTemplate locks(RedisLockBackend backend) {
-		LockTemplate locks = closeAtTheEnd(new LockTemplate(backend, new LockSettings(this.namespace)));
-		recover(locks);
-		return locks;
-	}
-
-	private LettuceConnectionFactory factory(Setup setup, int port) {
-		var client = switch (setup) {
-			case PLAIN -> LettuceClientConfiguration.builder();
-			case POOLED, UNSHARED -> LettucePoolingClientConfiguration.builder();
-			case REPLICA_READS -> LettuceClientConfiguration.builder().readFrom(ReadFrom.REPLICA_PREFERRED);
-		};
-		var address = (setup == Setup.REPLICA_READS) ? new RedisStaticMasterReplicaConfiguration("127.0.0.1", port)
-				: new RedisStandaloneConfiguration("127.0.0.1", port);
-		address.setDatabase(3);
-		LettuceConnectionFactory factory = new LettuceConnectionFactory(address,
-				client.commandTimeout(TIMEOUT).build());
-		factory.setShareNativeConnection(setup != Setup.UNSHARED);
-		factory.start();
-		closeAtTheEnd(factory::destroy);
-		return factory;
-	}
-
-	enum Setup {
-
-		PLAIN, POOLED, UNSHARED, REPLICA_READS
-
 	}
 
 }

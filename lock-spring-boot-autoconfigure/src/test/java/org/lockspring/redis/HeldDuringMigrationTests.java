@@ -137,14 +137,15 @@ class HeldDuringMigrationTests {
 		LockCommands commands = new LockCommands(connect("jedis")) {
 
 			@Override
-			<T> CompletableFuture<T> evaluate(RedisScript<T> script, boolean known, int count, byte[][] keysAndArgs) {
+			<T> CompletableFuture<T> evaluate(String name, RedisScript<T> script, boolean known, int count,
+					byte[][] keysAndArgs) {
 				if (script.equals(ReaderScript.RENEW_ENTRY)) {
 					// What the first reader of the next group does to the set
 					String readers = HeldDuringMigrationTests.this.name + ":readers";
 					cluster.command("ZADD", readers, "9999999999999", "next");
 					cluster.command("ZREMRANGEBYRANK", readers, "0", "0");
 				}
-				return super.evaluate(script, known, count, keysAndArgs);
+				return super.evaluate(name, script, known, count, keysAndArgs);
 			}
 
 		};

@@ -75,6 +75,21 @@ public enum PrivateMember {
 	LETTUCE_CONNECTIONS("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
 			"doCreateConnectionProvider()"),
 
+	/** The factory's getters would open a connection that does not exist yet. */
+	LETTUCE_BLOCKING("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory", "connection",
+			"after an outage, the locks follow a reset of the Redis connection only with a delay"),
+
+	LETTUCE_REACTIVE("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
+			"reactiveConnection"),
+
+	LETTUCE_LOCK("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory", "lock"),
+
+	LETTUCE_HELD("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory$SharedConnection",
+			"connection", "after an outage, the locks follow a reset of the Redis connection only with a delay"),
+
+	LETTUCE_PROVIDER("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory$SharedConnection",
+			"connectionProvider"),
+
 	ETCD_CONNECTIONS("io.etcd.jetcd.impl.ClientImpl", "connectionManager"),
 
 	ETCD_CHANNEL("io.etcd.jetcd.impl.ClientConnectionManager", "managedChannel"),
