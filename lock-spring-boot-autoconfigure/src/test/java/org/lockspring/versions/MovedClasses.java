@@ -31,6 +31,7 @@ final class MovedClasses {
 	private static final String MOVES = """
 			data.jpa.test.autoconfigure.DataJpaTest test.autoconfigure.orm.jpa.DataJpaTest
 			data.redis.autoconfigure.DataRedisAutoConfiguration autoconfigure.data.redis.RedisAutoConfiguration
+			data.redis.autoconfigure.LettuceClientOptionsBuilderCustomizer autoconfigure.data.redis.LettuceClientOptionsBuilderCustomizer
 			health.contributor.Health actuate.health.Health
 			health.contributor.Health$Builder actuate.health.Health$Builder
 			health.contributor.HealthIndicator actuate.health.HealthIndicator
