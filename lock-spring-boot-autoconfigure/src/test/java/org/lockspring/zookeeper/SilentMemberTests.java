@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.state.ConnectionState;
+import org.apache.curator.retry.RetryOneTime;
 import org.apache.curator.test.TestingCluster;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,9 +69,15 @@ class SilentMemberTests {
 			.map((member) -> FaultProxy.to("127.0.0.1", member.getPort()))
 			.toList();
 		this.relays.addAll(own);
-		ZooKeeperProcess process = new ZooKeeperProcess(
-				own.stream().map((relay) -> "127.0.0.1:" + relay.port()).collect(Collectors.joining(",")),
-				Duration.ofSeconds(15));
+		CuratorFramework client = CuratorFrameworkFactory.builder()
+			.connectString(own.stream().map((relay) -> "127.0.0.1:" + relay.port()).collect(Collectors.joining(",")))
+			// It would replace the relays with the members' addresses
+			.ensembleTracker(false)
+			.sessionTimeoutMs(15_000)
+			.retryPolicy(new RetryOneTime(100))
+			.build();
+		client.start();
+		ZooKeeperProcess process = new ZooKeeperProcess(client);
 		this.processes.add(process);
 		return process;
 	}

@@ -37,7 +37,11 @@ final class ZooKeeperProcess implements AutoCloseable {
 	final LockTemplate template;
 
 	ZooKeeperProcess(String connectString, Duration sessionTimeout) {
-		this.client = client(connectString, sessionTimeout);
+		this(client(connectString, sessionTimeout));
+	}
+
+	ZooKeeperProcess(CuratorFramework client) {
+		this.client = client;
 		this.backend = new ZooKeeperLockBackend(this.client, Duration.ofSeconds(5));
 		this.template = new LockTemplate(this.backend, LongTtl.settings("app"));
 	}
