@@ -43,7 +43,7 @@ class ReactiveFailoverTests extends LettuceFixture {
 	void commandsOnAnEventLoopSurviveAndAllWritesFollow(Setup setup, CapturedOutput output) {
 		// An event loop for each connection, so that the blocked one has no lock requests
 		ClientResources resources = ClientResources.builder().ioThreadPoolSize(32).build();
-		closeAtTheEnd(resources::shutdown);
+		closeAtTheEnd(() -> resources.shutdown().await());
 		LettuceConnectionFactory factory = factory(setup, this.relay.port(),
 				(client) -> client.clientResources(resources).commandTimeout(PATIENCE));
 		LockTemplate locks = locks(backend(factory));

@@ -195,7 +195,7 @@ class SpareConnectionTests extends LettuceFixture {
 			.socketAddressResolver(MappingSocketAddressResolver
 				.create((HostAndPort node) -> HostAndPort.of("127.0.0.1", relays.get(node.getPort()).port())))
 			.build();
-		closeAtTheEnd(resources::shutdown);
+		closeAtTheEnd(() -> resources.shutdown().await());
 		LockTemplate locks = locks(backend(started(new LettuceConnectionFactory(
 				new RedisClusterConfiguration(
 						cluster.nodes().stream().map((node) -> "127.0.0.1:" + node.port()).toList()),

@@ -14,7 +14,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollChannelOption;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.RedisServer;
@@ -29,6 +28,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * The manual's recipe for the application's silent connections. A relay acknowledges
@@ -39,8 +39,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 class TcpUserTimeoutTests extends OutageFixture {
 
 	@Test
-	@EnabledOnOs(value = OS.LINUX, architectures = "amd64")
 	void socketsGetTheTimeoutAndKeepSpringBootsSettings() {
+		assumeTrue(OS.LINUX.isCurrentOs() && System.getProperty("os.arch").equals("amd64"),
+				"the tests have epoll only for this platform");
 		ApplicationContext instance = start(List.of(Redis.class, Recipe.class, Sockets.class),
 				"spring.data.redis.port=" + RedisServer.shared().port(), "spring.data.redis.connect-timeout=7s");
 		assertThat(call(instance.getBean(LockTemplate.class))).isTrue();
