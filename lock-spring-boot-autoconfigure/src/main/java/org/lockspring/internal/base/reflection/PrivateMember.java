@@ -77,7 +77,8 @@ public enum PrivateMember {
 
 	/** The factory's getters would open a connection that does not exist yet. */
 	LETTUCE_BLOCKING("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory", "connection",
-			"after an outage, the locks follow a reset of the Redis connection only with a delay"),
+			"after an outage, the locks follow a reset of the Redis connection only with a delay",
+			"io.lettuce.core.RedisClient"),
 
 	LETTUCE_REACTIVE("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory",
 			"reactiveConnection"),
@@ -85,7 +86,8 @@ public enum PrivateMember {
 	LETTUCE_LOCK("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory", "lock"),
 
 	LETTUCE_HELD("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory$SharedConnection",
-			"connection", "after an outage, the locks follow a reset of the Redis connection only with a delay"),
+			"connection", "after an outage, the locks follow a reset of the Redis connection only with a delay",
+			"io.lettuce.core.RedisClient"),
 
 	LETTUCE_PROVIDER("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory$SharedConnection",
 			"connectionProvider"),
@@ -111,6 +113,9 @@ public enum PrivateMember {
 
 	private final String consequence;
 
+	/** A class without which the application cannot use the owner. */
+	private final String prerequisite;
+
 	/** Empty if the library is absent or lacks the member. */
 	@SuppressWarnings("ImmutableEnumChecker") // nothing changes it after this constructor
 	private final Optional<AccessibleObject> resolved;
@@ -121,6 +126,11 @@ public enum PrivateMember {
 	}
 
 	PrivateMember(String owner, String member, String consequence) {
+		this(owner, member, consequence, topLevel(owner));
+	}
+
+	PrivateMember(String owner, String member, String consequence, String prerequisite) {
+		this.prerequisite = prerequisite;
 		this.owner = owner;
 		this.member = member;
 		this.consequence = consequence;
@@ -154,12 +164,17 @@ public enum PrivateMember {
 	public static Stream<PrivateMember> missing() {
 		return Stream.of(values())
 			.filter((each) -> each.isMissing() && !each.consequence.isEmpty()
-					&& ClassUtils.isPresent(each.type(), PrivateMember.class.getClassLoader()));
+					&& Stream.of(each.type(), each.prerequisite)
+						.allMatch((type) -> ClassUtils.isPresent(type, PrivateMember.class.getClassLoader())));
 	}
 
 	/** Return the top-level class, because a nested one is private too. */
 	public String type() {
-		return this.owner.replaceAll("[$].*", "");
+		return topLevel(this.owner);
+	}
+
+	private static String topLevel(String type) {
+		return type.replaceAll("[$].*", "");
 	}
 
 	public String member() {
