@@ -111,7 +111,12 @@ final class LockLines implements AutoCloseable {
 
 	/** Ask for a lock. The caller gets exactly one answer. */
 	void enter(Waiting caller) {
+		boolean open = !isClosed();
 		on(caller.name(), new Event.Enter(caller));
+		if (open && isClosed()) {
+			// The close may have missed this caller, whose wait no timer would end
+			refuse(caller);
+		}
 	}
 
 	/** Refuse a caller now, unless it has been answered. */
@@ -604,10 +609,12 @@ final class LockLines implements AutoCloseable {
 			waiting.addAll(line.waiting());
 			return line;
 		}));
-		for (Caller caller : waiting) {
-			((Waiting) caller).refuse(shuttingDown(caller.request()), null);
-			cancel((Waiting) caller);
-		}
+		waiting.forEach((caller) -> refuse((Waiting) caller));
+	}
+
+	private void refuse(Waiting caller) {
+		caller.refuse(shuttingDown(caller.request()), null);
+		cancel(caller);
 	}
 
 	static LockUnavailableException shuttingDown(LockRequest request) {

@@ -41,13 +41,11 @@ final class Waiter implements LockLines.Waiting {
 
 	private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-	// Written before the state changes
-
+	/** Written by the line, before the state changes. */
 	private @Nullable HeldLease lease;
 
-	private @Nullable Throwable failure;
-
-	private @Nullable LockHolder holder;
+	/** Set once, before the state changes: the line and a shutdown may both refuse. */
+	private final AtomicReference<@Nullable Refusal> refusal = new AtomicReference<>();
 
 	/**
 	 * Create a caller that is not in the queue yet.
@@ -128,8 +126,8 @@ final class Waiter implements LockLines.Waiting {
 		}
 		boolean cutShort = failure == null && this.engine.lines().isClosed()
 				&& this.engine.scheduler().now() < this.deadline;
-		this.failure = cutShort ? LockLines.shuttingDown(this.request) : failure;
-		this.holder = holder;
+		this.refusal.compareAndSet(null,
+				new Refusal(cutShort ? LockLines.shuttingDown(this.request) : failure, holder));
 		if (this.state.compareAndSet(State.WAITING, State.REFUSED)) {
 			this.listener.accept(this);
 		}
@@ -160,7 +158,7 @@ final class Waiter implements LockLines.Waiting {
 
 	/** Return whether the caller was refused because others hold the lock. */
 	boolean isBusy() {
-		return this.state.get() == State.REFUSED && this.failure == null;
+		return this.state.get() == State.REFUSED && refused().failure() == null;
 	}
 
 	/**
@@ -169,7 +167,7 @@ final class Waiter implements LockLines.Waiting {
 	 * @param kept the leases that the caller's transactions keep
 	 */
 	Throwable refusal(Supplier<Stream<? extends LockLease>> kept) {
-		Throwable reason = this.failure;
+		Throwable reason = refused().failure();
 		if (reason == null) {
 			return busy(kept);
 		}
@@ -181,11 +179,19 @@ final class Waiter implements LockLines.Waiting {
 	}
 
 	private LockNotAcquiredException busy(Supplier<Stream<? extends LockLease>> kept) {
+		LockHolder holder = refused().holder();
 		return new LockNotAcquiredException(
 				"Lock %s was not obtained within %d ms: held %s%s".formatted(this.request.description(),
-						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(this.holder),
+						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(holder),
 						BusyAdvice.of(this.request, kept)),
-				this.request.key(), this.holder, this.request.busyMessage());
+				this.request.key(), holder, this.request.busyMessage());
+	}
+
+	private Refusal refused() {
+		return Objects.requireNonNull(this.refusal.get());
+	}
+
+	private record Refusal(@Nullable Throwable failure, @Nullable LockHolder holder) {
 	}
 
 	private enum State {

@@ -3,10 +3,14 @@ package org.lockspring.core;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
@@ -14,10 +18,17 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.StoredNames;
+import org.lockspring.internal.base.line.Effect;
+import org.lockspring.internal.base.line.Event;
+import org.lockspring.internal.base.line.LockLine;
+import org.lockspring.internal.base.line.Rules;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
-import org.springframework.test.util.ReflectionTestUtils;
 import reactor.core.publisher.Mono;
+
+import org.springframework.test.util.ReflectionTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -92,6 +103,38 @@ class TemplateCloseTests {
 		assertThat(trying).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining("shutting down");
 		network.complete(null);
 		assertThat(this.store.findAll("", 1)).isEmpty();
+	}
+
+	@Test
+	void callerThatEntersItsLineDuringTheCloseIsRefused() {
+		LockSettings settings = LongTtl.settings("app");
+		Rules rules = new Rules(settings.handOver().forLines(), (request) -> "owner", () -> "reader", Owners::holder,
+				() -> 0.5, false);
+		LockScheduler scheduler = new SystemScheduler();
+		AtomicReference<LockLines> lines = new AtomicReference<>();
+		lines.set(new LockLines(new LockBackends(this.store, this.store), new StoredNames("app"),
+				(name) -> new LockLine(name, rules) {
+					@Override
+					public List<Effect> on(Event event, long now) {
+						List<Effect> effects = super.on(event, now);
+						if (event instanceof Event.Enter) {
+							// The line has the caller's deadline, but is not listed yet
+							lines.get().close();
+						}
+						return effects;
+					}
+				}, scheduler, Runnable::run));
+		LockEngine engine = new LockEngine(lines.get(), scheduler, settings, List.of(), (lost) -> {
+		}, new Reporter());
+		try (scheduler; LockLease busy = this.time.template(this.store, settings).acquireDetached(PATIENT)) {
+			List<Waiter> answered = new ArrayList<>();
+			lines.get()
+				.enter(new Waiter(engine, settings.complete(PATIENT), busy.name(), Duration.ofHours(1).toNanos(),
+						Runnable::run, answered::add));
+			assertThat(answered).singleElement()
+				.satisfies((waiter) -> assertThat(waiter.refusal(Stream::empty)).hasMessageContaining("shutting down"));
+			assertThat(lines.get().isIdle()).isTrue();
+		}
 	}
 
 	@Test
