@@ -1,0 +1,310 @@
+package org.lockspring.transaction;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.UsesServer;
+
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+/** What transactions that share a lease send, and when they wait for each other. */
+@Tag("extended")
+@UsesServer("h2")
+class BorrowedClaimTests {
+
+	private static final StaleFencingTokenException STALE = new StaleFencingTokenException("a", new FencingToken(1),
+			new FencingToken(2), "overtaken");
+
+	private final List<String> events = new CopyOnWriteArrayList<>();
+
+	/** What happens at the next occurrence of an event. */
+	private final Map<String, Runnable> script = new ConcurrentHashMap<>();
+
+	private final JdbcTransactionManager manager = new RecordingManager();
+
+	private final FencingGuard guard = new ScriptedGuard();
+
+	private final TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, () -> false);
+
+	private final MemoryLockBackend store = new MemoryLockBackend();
+
+	private final LockTemplate locks = new LockTemplate(new LockBackends(this.store, this.store),
+			LongTtl.settings("app"), List.of(this.fence, new DeferredRelease()));
+
+	private final TransactionThread first = new TransactionThread("first", this.manager);
+
+	private final TransactionThread second = new TransactionThread("second", this.manager);
+
+	private final TransactionThread third = new TransactionThread("third", this.manager);
+
+	private final LockLease a = acquire("a");
+
+	@BeforeEach
+	void register() {
+		this.fence.register(this.manager);
+		this.events.clear();
+	}
+
+	@AfterEach
+	void close() {
+		List.of(this.first, this.second, this.third).forEach(TransactionThread::close);
+		this.locks.close();
+	}
+
+	@Test
+	void secondTransactionWaitsForTheAnswerToTheClaimAndBorrowsIt() {
+		CompletableFuture<Void> answer = pauseAt("first claims a");
+		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
+		CompletableFuture<Void> borrowing = this.second.blocked(this.second.begin(this.a));
+		answer.complete(null);
+		CompletableFuture.allOf(claiming, borrowing).join();
+		this.second.commit().join();
+		assertThat(this.events).containsExactly("first claims a", "first's a is verified",
+				"second looks for inner commits", "second commits");
+	}
+
+	@Test
+	void refusalReachesATransactionThatWaitsForTheClaim() {
+		// A transaction that has suspended callbacks stays open after its refusal
+		this.first.run(TransactionSynchronizationManager::initSynchronization).join();
+		CompletableFuture<Void> answer = failAt("first claims a", STALE);
+		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
+		CompletableFuture<Void> borrowing = this.second.blocked(this.second.begin(this.a));
+		answer.complete(null);
+		claiming.join();
+		assertThatException().isThrownBy(borrowing::join).withCauseInstanceOf(StaleFencingTokenException.class);
+		assertThat(this.events).containsExactly("first claims a", "second rolls back");
+	}
+
+	@Test
+	void transactionThatWaitsForAClaimThatFailsClaimsItself() {
+		CompletableFuture<Void> answer = failAt("first claims a", new CannotAcquireLockException("deadlock"));
+		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
+		CompletableFuture<Void> waiting = this.second.blocked(this.second.begin(this.a));
+		answer.complete(null);
+		waiting.join();
+		assertThatException().isThrownBy(claiming::join).withCauseInstanceOf(CannotAcquireLockException.class);
+		assertThat(this.events).contains("second claims a");
+	}
+
+	@Test
+	void borrowerClaimsAtItsCommitIfTheOwnerHasEnded() {
+		beginBoth();
+		this.first.rollBack().join();
+		this.second.commit().join();
+		assertThat(this.events).containsExactly("first rolls back", "second claims a", "second looks for inner commits",
+				"second commits");
+	}
+
+	@Test
+	void borrowerClaimsAtItsCommitIfAnErrorHasUndoneTheClaim() {
+		beginBoth();
+		failAt("first's a is verified", new CannotAcquireLockException("aborted")).complete(null);
+		this.second.commit().join();
+		this.first.rollBack().join();
+		assertThat(this.events).containsSubsequence("first's a is verified", "second claims a", "second commits");
+	}
+
+	@Test
+	void borrowerDoesNotCommitIfTheClaimTurnsOutToBeStale() {
+		beginBoth();
+		failAt("first's a is verified", STALE).complete(null);
+		assertThatException().isThrownBy(this.second.commit()::join).withCause(STALE);
+		this.first.rollBack().join();
+		assertThat(this.events).containsExactly("first's a is verified", "second rolls back", "first rolls back");
+	}
+
+	@Test
+	void ownerWaitsForACommitUnderItsClaimAndLendsItToNoFurtherThread() {
+		beginBoth();
+		CompletableFuture<Void> commit = pauseAt("second commits");
+		CompletableFuture<Void> borrowing = this.second.blocked(this.second.commit());
+		CompletableFuture<Void> closing = this.first.blocked(this.first.rollBack());
+		this.third.begin(this.a).join();
+		assertThat(this.events).contains("third claims a").doesNotContain("first rolls back");
+		commit.complete(null);
+		CompletableFuture.allOf(borrowing, closing).join();
+	}
+
+	@Test
+	void ownerKeepsItsConnectionUntilAVerificationThatFoundItBusyHasRun() {
+		beginBoth();
+		CompletableFuture<Void> connection = pauseAt("first's a is verified");
+		this.second.commit().join();
+		CompletableFuture<Void> closing = this.first.blocked(this.first.commit());
+		assertThat(this.events).contains("second commits").doesNotContain("first commits");
+		connection.complete(null);
+		closing.join();
+	}
+
+	@Test
+	void innerTransactionBorrowsAClaimThatIsClosing() {
+		TransactionTemplate inner = new TransactionTemplate(this.manager);
+		inner.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
+		this.first.begin(this.a).join();
+		this.first
+			.run(() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+				@Override
+				public void beforeCompletion() {
+					CurrentLock.with(BorrowedClaimTests.this.a, () -> inner.execute((status) -> true));
+				}
+			}))
+			.join();
+		this.first.commit().join();
+		assertThat(this.events).containsOnlyOnce("first claims a").contains("first's a is verified");
+	}
+
+	@Test
+	void oneBorrowerAtATimeRecordsItsCommitUntilOneHasSucceeded() {
+		this.first.begin().join();
+		CompletableFuture<LockLease> inside = new CompletableFuture<>();
+		this.first.run(() -> inside.complete(this.locks.acquire(request("b")))).join();
+		LockLease b = inside.join();
+		this.second.begin(b).join();
+		this.third.begin(b).join();
+		CompletableFuture<Void> answer = failAt("second records its commit",
+				new CannotAcquireLockException("deadlock"));
+		CompletableFuture<Void> failing = this.second.blocked(this.second.commit());
+		CompletableFuture<Void> waiting = this.third.blocked(this.third.commit());
+		assertThat(this.events).doesNotContain("third records its commit");
+		answer.complete(null);
+		waiting.join();
+		assertThatException().isThrownBy(failing::join).withCauseInstanceOf(CannotAcquireLockException.class);
+		this.second.begin(b).join();
+		this.second.commit().join();
+		this.first.run(b::close).join();
+		this.first.rollBack().join();
+		assertThat(this.events).containsOnlyOnce("second records its commit", "third records its commit")
+			.endsWith("second looks for inner commits", "second commits", "first rolls back", "first claims b again");
+	}
+
+	private void beginBoth() {
+		this.first.begin(this.a).join();
+		this.second.begin(this.a).join();
+		assertThat(this.events).containsExactly("first claims a");
+		this.events.clear();
+	}
+
+	private LockLease acquire(String key) {
+		return this.locks.acquireDetached(request(key));
+	}
+
+	private static LockRequest request(String key) {
+		return LockRequest.of(key).withMode(LockMode.CORRECTNESS).withWaitTime(Duration.ZERO);
+	}
+
+	/** Return what lets the thread of an event go on. */
+	private CompletableFuture<Void> pauseAt(String event) {
+		CompletableFuture<Void> resumed = new CompletableFuture<>();
+		this.script.put(event, resumed::join);
+		return resumed;
+	}
+
+	/** As {@link #pauseAt}, and the thread then gets an exception. */
+	private CompletableFuture<Void> failAt(String event, RuntimeException failure) {
+		CompletableFuture<Void> resumed = new CompletableFuture<>();
+		this.script.put(event, () -> {
+			resumed.join();
+			throw failure;
+		});
+		return resumed;
+	}
+
+	private void does(String action) {
+		happens(Thread.currentThread().getName() + " " + action);
+	}
+
+	private void happens(String event) {
+		this.events.add(event);
+		Optional.ofNullable(this.script.remove(event)).ifPresent(Runnable::run);
+	}
+
+	@SuppressWarnings("serial")
+	private final class RecordingManager extends JdbcTransactionManager {
+
+		RecordingManager() {
+			super(new DriverManagerDataSource("jdbc:h2:mem:"));
+		}
+
+		@Override
+		protected void doCommit(DefaultTransactionStatus status) {
+			does("commits");
+		}
+
+		@Override
+		protected void doRollback(DefaultTransactionStatus status) {
+			does("rolls back");
+		}
+
+	}
+
+	private final class ScriptedGuard implements FencingGuard {
+
+		@Override
+		public void claim(String resource, FencingToken token) {
+			does("claims " + key(resource) + " again");
+		}
+
+		@Override
+		public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
+			does("claims " + key(resource));
+			String claim = Thread.currentThread().getName() + "'s " + key(resource);
+			return () -> happens(claim + " is verified");
+		}
+
+		@Override
+		public void recordCommit(String resource, FencingToken token) {
+			does("records its commit");
+		}
+
+		@Override
+		public void checkCommits(String resource, FencingToken token) {
+			does("looks for inner commits");
+		}
+
+		@Override
+		public boolean joinsCurrentTransaction() {
+			return TransactionSynchronizationManager.isActualTransactionActive();
+		}
+
+		@Override
+		public boolean keepsFirstClaim() {
+			return true;
+		}
+
+		private static String key(String resource) {
+			return resource.replaceAll(".*[{]|[}]", "");
+		}
+
+	}
+
+}
