@@ -3,9 +3,9 @@ package org.lockspring.core;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 import org.apache.commons.logging.Log;
@@ -30,6 +30,14 @@ import org.lockspring.internal.base.report.TerminationObserver;
  * One acquisition, from the grant until the release. {@link LockLine} decides what
  * happens to it; {@link LeaseLoss} tells the application. Calls that enter the lock again
  * share the lease, and the last one to leave starts its {@link LeaseRelease}.
+ * <p>
+ * Any thread may use a lease. Its {@link LeaseState} says whether it is held, lost or
+ * closed, and its line how long it is valid. A close changes the state before it tells
+ * the line. So if the line no longer has a lease that is still held afterwards, that
+ * lease is lost.
+ * <p>
+ * Only the line sends requests about the entry, which the next holder may continue.
+ * {@link #extending} is the only lock, and is taken before that of the line.
  */
 final class HeldLease
 		implements ManagedLease, WatchedLease, OccupiedLease, UsedLease, TerminationObserver, LockLines.Holding {
@@ -48,17 +56,16 @@ final class HeldLease
 
 	private final String thread;
 
-	/** {@code null} while nothing observes the lease. */
+	/** Set once; {@code null} while nothing observes the lease. */
 	private volatile @Nullable LeaseReports reports;
 
 	private final LeaseLoss loss;
 
 	private final LeaseRelease release;
 
-	private volatile boolean closed;
+	private final LeaseState state = new LeaseState();
 
-	private final AtomicInteger holders = new AtomicInteger(1);
-
+	/** Set once, before the caller gets the lease. */
 	private volatile boolean handedOut;
 
 	/**
@@ -71,12 +78,14 @@ final class HeldLease
 
 	private final TokenUse tokenUse;
 
+	/** Set by the thread whose transaction is the critical section. */
 	private volatile @Nullable RuntimeException refusal;
 
 	private final Turns turns = new Turns();
 
 	private final ReentrantLock extending = new ReentrantLock();
 
+	/** Replaced under {@link #extending}, and completed by any thread. */
 	private volatile @Nullable CompletableFuture<@Nullable Ownership> extension;
 
 	/**
@@ -94,7 +103,7 @@ final class HeldLease
 		this.tokenUse = new TokenUse(engine.reporter(), engine.participants());
 		this.thread = thread;
 
-		this.loss = new LeaseLoss(engine, request, name, token, acquiredAt, (event, executor) -> {
+		this.loss = new LeaseLoss(engine, request, name, token, acquiredAt, this.state, (event, executor) -> {
 			extended(null, null);
 			report(event, executor);
 		});
@@ -198,7 +207,7 @@ final class HeldLease
 
 	@Override
 	public boolean isValid() {
-		return !this.closed && !this.loss.isLost() && this.engine.lines().remaining(this) > 0;
+		return this.state.phase() == LeaseState.Phase.HELD && this.engine.lines().remaining(this) > 0;
 	}
 
 	@Override
@@ -210,24 +219,23 @@ final class HeldLease
 	public void extend(Duration ttl, @Nullable Duration minHold) {
 		// Checks the ranges
 		this.request.withMinHold(Duration.ZERO).withTtl(ttl).withMinHold((minHold != null) ? minHold : Duration.ZERO);
+		Ownership found;
 		this.extending.lock();
 		try {
-			Ownership found = LockLines.join(requestExtension(ttl, minHold));
-			if (found != null && found != Ownership.HELD) {
-				lose(found, Runnable::run);
-			}
+			found = LockLines.join(requestExtension(ttl, minHold));
 		}
 		finally {
 			this.extending.unlock();
 		}
-		if (this.closed) {
+		if (isValid()) {
+			return;
+		}
+		this.loss.loseUnlessClosed((found != null) ? found : Ownership.HELD);
+		if (isClosed()) {
 			throw new IllegalStateException("The lease of lock " + description() + " was closed");
 		}
-		if (!isValid()) {
-			lose(Ownership.HELD, Runnable::run);
-			LockLostException lost = loss().join();
-			throw new LockLostException(String.valueOf(lost.getMessage()), lost);
-		}
+		LockLostException lost = loss().join();
+		throw new LockLostException(String.valueOf(lost.getMessage()), lost);
 	}
 
 	/**
@@ -283,7 +291,7 @@ final class HeldLease
 	public boolean isConfirmed() {
 		// Only one holder may use the entry: this one before it has left, or the next one
 		this.loss.doubt();
-		if (this.closed) {
+		if (isClosed()) {
 			return false;
 		}
 		try {
@@ -370,7 +378,12 @@ final class HeldLease
 
 	@Override
 	public Runnable occupy() {
-		return this.turns.enter(true)::close;
+		Turns.Presence presence = this.turns.enter(true);
+		this.state.countTransactions(1);
+		return () -> {
+			this.state.countTransactions(-1);
+			presence.close();
+		};
 	}
 
 	Turns turns() {
@@ -400,7 +413,7 @@ final class HeldLease
 	 * @return whether the caller holds the lease too
 	 */
 	boolean reenter() {
-		boolean entered = this.holders.getAndUpdate((count) -> (count > 0) ? count + 1 : count) > 0;
+		boolean entered = this.state.enter();
 		if (entered) {
 			this.engine.lines().extend(this, null, null);
 		}
@@ -412,7 +425,7 @@ final class HeldLease
 	 * critical section ends.
 	 */
 	boolean retain() {
-		return isValid() && this.holders.compareAndSet(1, 2);
+		return isValid() && this.state.enterBesideLast();
 	}
 
 	/** Return whether another critical section could commit under the lease. */
@@ -476,15 +489,19 @@ final class HeldLease
 
 	/** Leave the lease. A participant may keep the lock of the last holder. */
 	void leaveUnlessKept() {
-		boolean last = this.holders.getAndUpdate((count) -> (count > 1) ? count - 1 : count) == 1;
-		if (last && !isKept()) {
-			leave(true).join();
+		leaveUnless(this::isKept);
+	}
+
+	private void leaveUnless(BooleanSupplier kept) {
+		if (this.state.leaveUnless(kept)) {
+			releaseLock(true).join();
 		}
 	}
 
 	private boolean isKept() {
 		for (LeaseParticipant participant : this.engine.participants()) {
-			if (participant.keep(this, () -> leave(true).join())) {
+			// Another transaction may enter just before the participant lets go
+			if (participant.keep(this, () -> leaveUnless(() -> this.state.hasTransactions() && isKept()))) {
 				return true;
 			}
 		}
@@ -496,16 +513,11 @@ final class HeldLease
 	 * @return completes normally when the caller can go on
 	 */
 	CompletableFuture<Void> leaveNow() {
-		return leave(false);
-	}
-
-	private CompletableFuture<Void> leave(boolean mayBlock) {
-		return (this.holders.getAndUpdate((count) -> Math.max(0, count - 1)) == 1) ? releaseLock(mayBlock)
-				: CompletableFuture.allOf();
+		return this.state.leave() ? releaseLock(false) : CompletableFuture.allOf();
 	}
 
 	private @Nullable LockLostException reportedLoss() {
-		return this.loss.explained().orElse(this.closed ? loss().getNow(null) : null);
+		return this.loss.explained().orElse(isClosed() ? loss().getNow(null) : null);
 	}
 
 	/**
@@ -514,14 +526,14 @@ final class HeldLease
 	 */
 	@Override
 	public void close() {
-		if (this.holders.compareAndSet(1, 0)) {
+		if (this.state.leaveAsLast()) {
 			releaseLock(true).join();
 		}
 	}
 
 	@Override
 	public boolean isClosed() {
-		return this.closed;
+		return this.state.phase() == LeaseState.Phase.CLOSED;
 	}
 
 	/**
@@ -531,11 +543,11 @@ final class HeldLease
 	 */
 	private CompletableFuture<Void> releaseLock(boolean mayBlock) {
 		boolean used = this.uses.get() > 0;
-		if (used && mode() == LockMode.CORRECTNESS && !this.tokenUse.isUsed() && isValid()) {
+		if (used && mode() == LockMode.CORRECTNESS && !this.tokenUse.isUsed() && !this.loss.isLost()
+				&& this.engine.lines().remaining(this) > 0) {
 			report(LeaseEvent.TOKEN_UNUSED);
 			this.tokenUse.reportUnused(this.request);
 		}
-		this.closed = true;
 		extended(null, null);
 		return this.release.run(used, mayBlock, (mode() == LockMode.CORRECTNESS && !isFenced())
 				|| (this.withdrawn && this.request.minHold().compareTo(Duration.ZERO) > 0));

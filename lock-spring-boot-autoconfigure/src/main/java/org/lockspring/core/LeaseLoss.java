@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -19,7 +20,11 @@ import org.lockspring.fencing.StaleFencingTokenException;
 
 import org.springframework.core.NestedExceptionUtils;
 
-/** Whether one lease was lost or is in doubt, and who learns of that. */
+/**
+ * Describes the loss of one lease, and tells the application. The {@link LeaseState}
+ * decides which loss is the first, and only its thread announces it. The volatile fields
+ * are independent hints, which any thread may set.
+ */
 final class LeaseLoss {
 
 	private static final Log logger = LogFactory.getLog("org.lockspring.core.HeldLease");
@@ -36,7 +41,7 @@ final class LeaseLoss {
 
 	private final BiConsumer<LeaseEvent, Executor> lease;
 
-	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
+	private final LeaseState state;
 
 	/** Follows the loss on a thread that the application's code may block. */
 	private final CompletableFuture<LockLostException> announced = new CompletableFuture<>();
@@ -44,41 +49,40 @@ final class LeaseLoss {
 	/** {@code null} unless a loss interrupts the critical sections. */
 	private final @Nullable SectionThreads threads;
 
-	/** Whether the lease ended without an answer of the store that explains the loss. */
-	private volatile boolean unexplained;
-
 	private volatile @Nullable LockLostException explanation;
 
 	/** Whether a resource has refused the fencing token. */
 	private volatile boolean stale;
 
-	/** Whether the entry was in doubt, or a failure may mean that it is gone. */
+	/** Whether a failure may mean that the entry is gone. */
 	private volatile boolean doubted;
 
 	/** What the log says about the renewals since the last one with a response. */
 	private volatile String renewal = "";
 
 	/**
-	 * Create the state of a valid lease.
+	 * Create an instance for a valid lease.
 	 * @param lease is the first to learn of the loss
 	 */
 	LeaseLoss(LockEngine engine, LockRequest request, String name, @Nullable FencingToken token, long acquiredAt,
-			BiConsumer<LeaseEvent, Executor> lease) {
+			LeaseState state, BiConsumer<LeaseEvent, Executor> lease) {
 		this.engine = engine;
 		this.request = request;
 		this.name = name;
 		this.token = token;
 		this.acquiredAt = acquiredAt;
+		this.state = state;
 		this.lease = lease;
 		this.threads = (engine.settings().onLoss() == OnLoss.INTERRUPT) ? new SectionThreads() : null;
 	}
 
 	CompletableFuture<LockLostException> future() {
-		return isLost() ? this.loss : this.announced;
+		LeaseState.Loss loss = this.state.loss();
+		return (loss != null) ? CompletableFuture.completedFuture(loss.exception()) : this.announced;
 	}
 
 	boolean isLost() {
-		return this.loss.isDone();
+		return this.state.loss() != null;
 	}
 
 	boolean isStale() {
@@ -124,21 +128,29 @@ final class LeaseLoss {
 	}
 
 	void lose(RuntimeException cause) {
-		lose((cause instanceof LockLostException lost) ? lost
-				: new LockLostException(
-						"Lock %s was lost: %s".formatted(this.request.description(), cause.getMessage()), cause),
-				Runnable::run);
+		LockLostException lost = (cause instanceof LockLostException same) ? same : new LockLostException(
+				"Lock %s was lost: %s".formatted(this.request.description(), cause.getMessage()), cause);
+		lose(new LeaseState.Loss(lost, false), this.state::lose, Runnable::run);
 	}
 
 	void lose(Ownership found, Executor executor) {
 		if (!isLost()) {
-			this.unexplained = found == Ownership.HELD;
-			lose(lost(found), executor);
+			lose(loss(found), this.state::lose, executor);
 		}
 	}
 
-	private void lose(LockLostException lost, Executor executor) {
-		if (this.loss.complete(lost)) {
+	/** Lose a lease that its line has ended, unless a close may have done that. */
+	void loseUnlessClosed(Ownership found) {
+		lose(loss(found), this.state::loseUnlessClosed, Runnable::run);
+	}
+
+	private LeaseState.Loss loss(Ownership found) {
+		return new LeaseState.Loss(lost(found), found == Ownership.HELD);
+	}
+
+	private void lose(LeaseState.Loss loss, Predicate<LeaseState.Loss> transition, Executor executor) {
+		if (transition.test(loss)) {
+			LockLostException lost = loss.exception();
 			this.lease.accept((this.stale || lost.getCause() instanceof StaleFencingTokenException) ? LeaseEvent.STALE
 					: LeaseEvent.LOST, executor);
 			executor.execute(() -> this.announced.complete(lost));
@@ -149,8 +161,9 @@ final class LeaseLoss {
 		}
 	}
 
-	boolean isUnexplained() {
-		return this.unexplained;
+	boolean hasTimedOut() {
+		LeaseState.Loss loss = this.state.loss();
+		return loss != null && loss.timedOut();
 	}
 
 	/**

@@ -55,7 +55,7 @@ final class LeaseRelease {
 			if (departure.handedOver()) {
 				this.lease.report(LeaseEvent.HANDED_OVER);
 			}
-			CompletableFuture<Void> explained = this.loss.isUnexplained() ? explainLoss() : DONE;
+			CompletableFuture<Void> explained = this.loss.hasTimedOut() ? explainLoss() : DONE;
 			Long minHoldEnd = departure.late() ? this.forsaken : null;
 			// The entry of a forsaken lease is still there, unless it must stay anyway
 			boolean left = minHoldEnd != null && (!used || minHoldEnd <= this.engine.scheduler().now());

@@ -135,7 +135,7 @@ enum PlantedDefect {
 
 	LOST_READER_KEEPS_ITS_SHARE("LockLine", "|| held.attempt().shared()) {", ") {"),
 
-	INNER_SECTION_RELEASES_THE_LOCK("HeldLease", "(count > 0) ? count + 1 : count", "count");
+	INNER_SECTION_RELEASES_THE_LOCK("LeaseState", "seen.withHolders(seen.holders() + 1)", "seen");
 
 	private final String types;
 

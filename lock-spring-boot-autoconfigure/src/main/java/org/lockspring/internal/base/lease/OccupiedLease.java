@@ -4,7 +4,8 @@ package org.lockspring.internal.base.lease;
 public interface OccupiedLease {
 
 	/**
-	 * Keep such tasks waiting, because the calling thread has an open transaction.
+	 * Keep such tasks waiting, because the calling thread has an open transaction. A
+	 * participant that lets go of the lock meanwhile is asked again whether to keep it.
 	 * @return ends the occupation, on any thread
 	 */
 	Runnable occupy();
