@@ -289,13 +289,8 @@ final class HeldLease
 
 	@Override
 	public boolean isConfirmed() {
-		// Only one holder may use the entry: this one before it has left, or the next one
-		this.loss.doubt();
-		if (isClosed()) {
-			return false;
-		}
 		try {
-			return LockLines.join(this.entry.renew(ttl())) == Ownership.HELD;
+			return LockLines.join(this.engine.lines().confirm(this));
 		}
 		catch (RuntimeException ex) {
 			logger.debug("The store does not confirm lock " + description(), ex);

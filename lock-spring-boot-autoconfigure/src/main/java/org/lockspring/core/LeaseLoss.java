@@ -93,10 +93,6 @@ final class LeaseLoss {
 		return !this.doubted && !this.stale && !isLost();
 	}
 
-	void doubt() {
-		this.doubted = true;
-	}
-
 	void renewing() {
 		if (this.renewal.isEmpty()) {
 			this.renewal = ". Its last renewal has had no response";

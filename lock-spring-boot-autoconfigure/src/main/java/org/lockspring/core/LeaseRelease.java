@@ -77,7 +77,7 @@ final class LeaseRelease {
 	}
 
 	private CompletableFuture<Ownership> releaseEntry() {
-		return LockLines.call(this.lease.entry()::release).toCompletableFuture();
+		return this.engine.lines().discard(this.lease).toCompletableFuture();
 	}
 
 	/** Ask the store whether another holder has the lock that this one has lost. */

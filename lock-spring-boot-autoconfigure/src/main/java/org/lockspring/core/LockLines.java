@@ -162,6 +162,40 @@ final class LockLines implements AutoCloseable {
 		on(line(holder), new Event.Extend(holder, ttl, minHold));
 	}
 
+	/** Ask the store whether it has a holder's entry, unless the lease has ended. */
+	CompletionStage<Boolean> confirm(Holding holder) {
+		CompletionStage<Boolean> answer = CompletableFuture.completedFuture(false);
+		for (Effect effect : change(line(holder), new Event.Confirm(holder))) {
+			if (effect instanceof Effect.Confirm confirm) {
+				Effect.Renew request = confirm.request();
+				answer = call(() -> request.entry().renew(request.ttl()))
+					.whenComplete((found, ex) -> onAnswer(line(holder), new Event.Confirmed(request, ex == null)))
+					.thenApply(Ownership.HELD::equals);
+			}
+			else {
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return answer;
+	}
+
+	/**
+	 * Delete the entry of a holder that has left, unless a later one uses it.
+	 * @return the state of the entry in the store
+	 */
+	CompletionStage<Ownership> discard(Holding holder) {
+		CompletionStage<Ownership> answer = STILL_HELD;
+		for (Effect effect : change(line(holder), new Event.Discard(holder.entry()))) {
+			if (effect instanceof Effect.Discard discard) {
+				answer = call(discard.entry()::release);
+			}
+			else {
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return answer;
+	}
+
 	/** Return how long a lease is still valid, in nanoseconds. */
 	long remaining(Holding holder) {
 		LockLine line = this.lines.get(line(holder));
@@ -637,7 +671,8 @@ final class LockLines implements AutoCloseable {
 		@Override
 		public @Nullable LockLine apply(Object key, @Nullable LockLine present) {
 			if (present == null && !(this.event instanceof Event.Enter || this.event instanceof Event.Leave
-					|| this.event instanceof Event.Join || this.event instanceof Event.Unshare)) {
+					|| this.event instanceof Event.Discard || this.event instanceof Event.Join
+					|| this.event instanceof Event.Unshare)) {
 				return null;
 			}
 			LockLine line = (present != null) ? present : LockLines.this.factory

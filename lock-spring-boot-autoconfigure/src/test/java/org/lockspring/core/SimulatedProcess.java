@@ -223,7 +223,8 @@ final class SimulatedProcess implements LockScheduler {
 				&& this.simulation.chance(this.simulation.conditions.failovers)) {
 			this.simulation.after(this.simulation.network.latency(), this.simulation.store::failOver);
 		}
-		if (this.simulation.chance(this.simulation.conditions.pauses)) {
+		// A discard belongs to the same step as the event before it
+		if (!(event instanceof Event.Discard) && this.simulation.chance(this.simulation.conditions.pauses)) {
 			// Some requests are on their way by then
 			after(this.simulation.between(0, LockSimulation.MILLIS),
 					() -> pause(this.simulation.between(0, this.simulation.conditions.ttl * 6 / 5), false));

@@ -30,6 +30,7 @@ final class WatchedLine extends LockLine {
 		if (!this.begun) {
 			this.begun = true;
 			if (!(event instanceof Event.Join)
+					&& !(event instanceof Event.Discard discard && discard.entry() instanceof ReaderEntry)
 					&& !(event instanceof Event.Leave leave && leave.caller().request().shared())) {
 				this.process.line = this;
 			}

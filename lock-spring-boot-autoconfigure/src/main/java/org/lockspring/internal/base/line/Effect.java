@@ -26,6 +26,14 @@ public sealed interface Effect {
 			boolean extension) implements Effect {
 	}
 
+	/** Renew an entry only for the sake of the answer. */
+	record Confirm(Renew request) implements Effect {
+	}
+
+	/** Delete an entry that no caller of this process uses. This is not repeated. */
+	record Discard(LockEntry entry) implements Effect {
+	}
+
 	/** Delete an entry, or the entry that an attempt may have created. */
 	record Release(LockAttempt attempt, @Nullable LockEntry entry) implements Effect {
 	}

@@ -34,6 +34,18 @@ public sealed interface Event {
 	record Extend(Holder caller, @Nullable Duration ttl, @Nullable Duration minHold) implements Event {
 	}
 
+	/** The holder wants to know whether the store still has its entry. */
+	record Confirm(Holder caller) implements Event {
+	}
+
+	/** Such a request has ended, with or without an answer of the store. */
+	record Confirmed(Effect.Renew request, boolean answered) implements Event {
+	}
+
+	/** A former holder wants to delete its entry, and to learn what the store finds. */
+	record Discard(LockEntry entry) implements Event {
+	}
+
 	/**
 	 * A request for the lock has ended. If it failed with a {@link LockException}, the
 	 * entry may exist.

@@ -136,6 +136,15 @@ public class LockLine {
 		else if (event instanceof Event.Renewed renewed) {
 			renewed(renewed.request(), renewed.sentAt(), renewed.found());
 		}
+		else if (event instanceof Event.Confirm confirm) {
+			this.tenure.confirm(confirm.caller(), this.now, this.effects);
+		}
+		else if (event instanceof Event.Confirmed confirmed) {
+			endConfirmation(confirmed);
+		}
+		else if (event instanceof Event.Discard discard && !isInUse(discard.entry())) {
+			this.effects.add(new Effect.Discard(discard.entry()));
+		}
 		else if (event instanceof Event.Released released) {
 			released(released);
 		}
@@ -524,7 +533,22 @@ public class LockLine {
 		}
 	}
 
+	private void endConfirmation(Event.Confirmed result) {
+		if (this.tenure.holdOf(result.request().caller()) != null) {
+			this.tenure.endConfirmation(result, this.now, this.effects);
+		}
+		else {
+			this.releases.prolongAgain(result.request(), this.now, this.effects);
+		}
+	}
+
 	// Releasing
+
+	/** Return whether a later holder has continued an entry, or is about to. */
+	private boolean isInUse(LockEntry entry) {
+		Hold held = (this.asked != null) ? this.asked.replaced() : this.tenure.hold();
+		return (held != null && held.entry().equals(entry)) || this.releases.keeps(entry);
+	}
 
 	private void release(LockAttempt attempt, @Nullable LockEntry entry) {
 		this.releases.release(attempt, entry, this.now, this.effects);

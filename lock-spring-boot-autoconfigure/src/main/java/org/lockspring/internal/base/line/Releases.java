@@ -36,6 +36,11 @@ final class Releases {
 		return false;
 	}
 
+	/** Return whether an entry has to stay for its minHold. */
+	boolean keeps(LockEntry entry) {
+		return this.removals.stream().anyMatch((removal) -> removal.kept != null && entry.equals(removal.entry));
+	}
+
 	/** Return when the next release is due. */
 	long next() {
 		long time = NEVER;

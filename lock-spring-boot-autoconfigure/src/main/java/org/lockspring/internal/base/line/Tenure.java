@@ -173,6 +173,28 @@ final class Tenure {
 		sendExtension(now, effects);
 	}
 
+	/**
+	 * Ask the store whether it has the entry. Only a renewal can tell, so this request
+	 * has the current ttl, and counts as a renewal until it has ended.
+	 */
+	void confirm(Holder caller, long now, List<Effect> effects) {
+		Hold held = holdOf(caller);
+		if (held != null && held.remaining(now) > 0) {
+			this.renewals++;
+			this.unused = null;
+			effects.add(new Effect.Confirm(new Renew(caller, held.attempt(), held.entry(), held.ttl(), false)));
+		}
+	}
+
+	/** Such a request has ended. Its answer neither prolongs nor ends the lease. */
+	void endConfirmation(Event.Confirmed result, long now, List<Effect> effects) {
+		this.renewals--;
+		if (!result.answered()) {
+			this.shortestLost = shortest(result.request().ttl());
+		}
+		sendExtension(now, effects);
+	}
+
 	/** A renewal that overtakes another one could be undone by it. */
 	private void sendExtension(long now, List<Effect> effects) {
 		Duration ttl = this.extension;

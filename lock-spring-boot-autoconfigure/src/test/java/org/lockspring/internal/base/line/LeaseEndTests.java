@@ -58,6 +58,34 @@ class LeaseEndTests {
 			.isInstanceOf(Effect.Release.class);
 	}
 
+	@Test
+	void confirmationThatMayHaveShortenedAKeptEntryIsFollowedByAnotherRequest() {
+		Effect.Renew confirmation = effect(Effect.Confirm.class, new Event.Confirm(this.caller), 1).request();
+		effect(Effect.Renew.class, new Event.Leave(this.caller, true), 2);
+		assertThat(effect(Effect.Renew.class, new Event.Confirmed(confirmation, true), 3).ttl())
+			.isBetween(Duration.ofMinutes(30), Duration.ofMinutes(31));
+	}
+
+	@Test
+	void leaseDoesNotCountOnAnExtensionThatAnUnansweredConfirmationMayStillUndo() {
+		Effect.Renew confirmation = effect(Effect.Confirm.class, new Event.Confirm(this.caller), 1).request();
+		this.line.on(new Event.Confirmed(confirmation, false), 2);
+		Effect.Renew extension = effect(Effect.Renew.class, new Event.Extend(this.caller, Duration.ofHours(9), null),
+				3);
+		this.line.on(new Event.Renewed(extension, 3, Ownership.HELD), 4);
+		assertThat(Duration.ofNanos(this.line.remaining(this.caller, 4))).isPositive().isLessThan(Duration.ofHours(1));
+	}
+
+	@Test
+	void entryIsNotDiscardedWhileItIsHeldOrKept() {
+		Event discard = new Event.Discard(this.line.hold().entry());
+		assertThat(this.line.on(discard, 1)).isEmpty();
+		Effect.Renew kept = effect(Effect.Renew.class, new Event.Leave(this.caller, true), 2);
+		assertThat(this.line.on(discard, 3)).isEmpty();
+		effect(Effect.Release.class, new Event.Renewed(kept, 2, Ownership.HELD), Duration.ofMinutes(31).toNanos());
+		effect(Effect.Discard.class, discard, Duration.ofMinutes(32).toNanos());
+	}
+
 	private <T extends Effect> T effect(Class<T> type, Event event, long now) {
 		return this.line.on(event, now).stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
 	}
