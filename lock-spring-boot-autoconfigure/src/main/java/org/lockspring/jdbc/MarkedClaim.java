@@ -35,7 +35,7 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	}
 
 	@Override
-	public boolean markReliance(Claimant claimant) {
+	public boolean markBorrower(Claimant claimant) {
 		return this.current.get()
 			.map((relying) -> send(() -> relying.relyOn(this.transaction, this.claim, claimant, this.session)))
 			.orElse(false);

@@ -1,290 +1,166 @@
 package org.lockspring.transaction;
 
-import java.time.Duration;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.thread.Timeouts;
 import org.lockspring.internal.base.transaction.CheckingGuard;
 import org.lockspring.internal.base.transaction.TerminableClaim;
-import org.lockspring.internal.base.transaction.TransactionCallbacks;
 import org.lockspring.internal.transaction.OpenClaim;
 
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
-
 /**
- * The claim of one transaction at one guard.
+ * The claim of one transaction at one guard. It belongs to the transaction's thread, and
+ * other transactions see only its {@link SharedClaim}.
  * <p>
- * Only the first open transaction of a lease claims. A second one would wait for the row
- * that the first one has locked, and the first one may be waiting for the second. The
- * second transaction relies on the first claim instead, and ensures when it commits that
- * this claim is still in force.
+ * Only the first open transaction of a lease sends a claim, and is its <em>owner</em>. A
+ * second one would wait for the row that the first has locked, while the first may be
+ * waiting for the second. So it is a <em>borrower</em>, with a {@link Loan}. If it finds
+ * no claim to borrow at its commit, it becomes an owner then.
  * <p>
- * If no earlier claim has been committed, a rollback of the first transaction would make
- * the guard forget a token under which the second one has committed. The second one
- * therefore records its commit, and the token is claimed again after the rollback.
+ * {@link #secure} shows the checks before a commit in their order, and the
+ * {@link ClaimPlan} which of them run.
  */
 final class Claim {
 
-	/** How long to wait for the connection of another thread, in seconds. */
-	private static final long MAX_WAIT = 10;
-
-	/** After how many milliseconds that connection counts as busy. */
-	private static final long BUSY = 50;
-
-	private static final int ALL_COMMITS = Integer.MAX_VALUE;
-
-	private static final Executor OTHER_THREADS = new SimpleAsyncTaskExecutor("lock-claim-");
-
 	private final Key key;
 
-	/** The claims on which other transactions can rely. */
-	private final ConcurrentMap<Key, Claim> openClaims;
+	private final ConcurrentMap<Key, SharedClaim> openClaims;
 
-	private final Thread thread = Thread.currentThread();
-
-	/** Completes when the guard has answered. */
-	private final CompletableFuture<Void> answered = new CompletableFuture<>();
-
-	/** A transaction of another thread that commits under this claim has a permit. */
-	private final Semaphore commits = new Semaphore(ALL_COMMITS);
-
-	private final Object transaction;
-
-	private final Basis basis;
+	private final ClaimPlan plan;
 
 	private final LeaseClaimant claimant;
 
-	/** The guard of the key, or the one that it has for this claimant. */
+	/** The guard of the key, or the one that ends older holders for this lease. */
 	private final FencingGuard guard;
 
-	/** The claim that this transaction relies on by a mark that nothing can undo. */
-	private @Nullable Claim markedFor;
+	private final SharedClaim own;
 
-	/** Whether transactions of several threads use one claim, and this is one of them. */
-	private volatile boolean shared;
+	private Role role = Role.BORROWER;
 
-	/**
-	 * Whether another transaction may have committed under this claim, and recorded it.
-	 */
-	private volatile boolean recorded;
+	/** {@code null} for an owner, and for a borrower that has deferred its claim. */
+	private @Nullable Loan loan;
 
-	/** The claim for which this transaction records its commit. */
-	private @Nullable Claim recordsFor;
+	/** Whether the claim's request has looked for the inner commits of newer holders. */
+	private boolean lookedUp;
 
-	/** Two transactions with snapshots would conflict on the row of the record. */
-	private final Semaphore recording = new Semaphore(1);
-
-	private volatile @Nullable Thread recorder;
-
-	/** Repetitions that wait for the connection, which must not be returned before. */
-	private final Queue<CompletableFuture<Void>> repetitions = new ConcurrentLinkedQueue<>();
-
-	private boolean made;
-
-	/** Whether the claim was the first statement of its transaction. */
-	private boolean first;
-
-	/** Whether the claim has already looked for the commits of newer holders. */
-	private boolean checked;
-
-	private volatile boolean completing;
-
-	private volatile Runnable repetition = () -> {
-	};
-
-	private volatile @Nullable StaleFencingTokenException refusal;
-
-	/** The claim of another thread under which this transaction commits. */
-	private @Nullable Claim reliedOn;
-
-	Claim(Key key, ConcurrentMap<Key, Claim> openClaims, Basis basis, LeaseClaimant claimant) {
-		this.transaction = key.guard().currentTransaction();
-		this.basis = basis;
-		this.claimant = claimant;
-		this.guard = claimant.at(key.guard());
+	Claim(Key key, ConcurrentMap<Key, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant) {
 		this.key = key;
 		this.openClaims = openClaims;
+		this.plan = plan;
+		this.claimant = claimant;
+		this.guard = claimant.at(key.guard());
+		this.own = new SharedClaim(key, openClaims, claimant.lease(), plan);
 	}
 
 	/**
-	 * Claim in the current transaction, unless another open transaction has claimed.
-	 * @param first whether this is the first statement of the transaction
-	 * @param hasRead whether the transaction may have read data that an older holder has
-	 * changed since
+	 * Claim in the current transaction, or borrow the claim of another one.
+	 * <p>
+	 * Once a transaction has borrowed from another thread, it is a borrower for its later
+	 * keys too, and claims them only at its commit. If it owned one, that thread could be
+	 * waiting for its row at the commit, while it waits for that thread's.
+	 * @param role the transaction's role after its earlier keys
+	 * @return its role for the later keys
 	 */
-	void make(boolean first, boolean hasRead) {
-		Claim other = findOther(Claim::isOpen);
-		if (other == null) {
-			this.first = first;
-			claim(hasRead);
-			return;
+	Role make(Role role) {
+		if (role == Role.BORROWER && this.plan.mayDefer()) {
+			SharedClaim other = this.openClaims.get(this.key);
+			this.loan = (other != null && other.isLendable()) ? loanOf(other) : null;
 		}
-		if (!other.isOfThisThread()) {
-			this.shared = true;
-			other.shared = true;
+		else if (!borrow((any) -> true)) {
+			send(this::firstClaim);
 		}
-		// Not only before the commit: a successor would wait for this transaction's rows
-		if (other.repetition instanceof TerminableClaim terminable && !other.transaction.equals(this.transaction)
-				&& terminable.markReliance(this.claimant) && first && this.guard.keepsFirstClaim()) {
-			this.markedFor = other;
+		if (this.loan == null) {
+			return role;
 		}
+		this.loan.begin(!this.plan.repeatsClaim());
+		return this.loan.isInner() ? role : Role.BORROWER;
 	}
 
-	boolean isShared() {
-		return this.shared;
-	}
-
-	/**
-	 * Find the claim of another transaction. If there is none that the condition accepts,
-	 * open this claim for other transactions.
-	 */
-	private @Nullable Claim findOther(Predicate<Claim> condition) {
-		Claim other = this.openClaims.putIfAbsent(this.key, this);
-		while (other != null && !condition.test(other)) {
-			this.openClaims.remove(this.key, other);
-			other = this.openClaims.putIfAbsent(this.key, this);
+	private Runnable firstClaim() {
+		if (this.plan.lookup() == ClaimPlan.Lookup.WITH_CLAIM && this.guard instanceof CheckingGuard checking) {
+			Runnable repetition = checking.claimAndCheckCommits(this.key.resource(), this.key.token());
+			if (repetition != null) {
+				this.lookedUp = true;
+				return repetition;
+			}
 		}
-		return other;
+		return claim(this.plan.comparesSnapshot());
 	}
 
 	/** Claim again, before the next critical section of the transaction reads data. */
 	void makeAgain() {
-		if (this.made) {
-			claim(true);
+		if (this.role == Role.OWNER) {
+			send(() -> claim(true));
 		}
 	}
 
-	private void claim(boolean hasRead) {
-		this.made = true;
-		try {
-			Runnable checking = (this.first && this.basis == Basis.CLAIMED
-					&& this.guard instanceof CheckingGuard checker)
-							? checker.claimAndCheckCommits(this.key.resource(), this.key.token()) : null;
-			this.checked = checking != null;
-			this.repetition = (checking != null) ? checking
-					: this.guard.claimInTransaction(this.key.resource(), this.key.token(), hasRead);
-		}
-		catch (StaleFencingTokenException ex) {
-			this.refusal = ex;
-			throw ex;
-		}
-		catch (RuntimeException | Error ex) {
-			this.openClaims.remove(this.key, this);
-			throw ex;
-		}
-		finally {
-			this.answered.complete(null);
-		}
-	}
-
-	/**
-	 * Return whether a transaction of the calling thread would wait for this claim.
-	 * @throws StaleFencingTokenException if the guard has refused the claim
-	 */
-	private boolean isOpen() {
-		if (!isOfThisThread()) {
-			this.answered.join();
-		}
-		if (!equals(this.openClaims.get(this.key)) || (this.completing && !isOfThisThread())) {
-			return false;
-		}
-		if (this.refusal != null) {
-			throw this.refusal;
-		}
-		return true;
-	}
-
-	private boolean isOfThisThread() {
-		return this.thread == Thread.currentThread();
-	}
-
-	/** Ensure right before the commit that the claim is in force until {@link #end}. */
-	void repeat() {
-		Claim other = this.made ? null : findOther(this::commitsUnder);
-		if (this.made) {
-			// The check of another thread may still find the connection lost
-			complete();
-			if (!this.first || !this.key.guard().keepsFirstClaim()) {
+	/** Ensure right before the commit that a claim is in force until {@link #end}. */
+	void secure() {
+		// 1. The transaction has the guard's row, or has secured its loan
+		if (this.role == Role.OWNER) {
+			// First, because a borrower's repetition may still find the connection lost
+			close();
+			if (this.plan.repeatsClaim()) {
 				this.guard.claim(this.key.resource(), this.key.token());
 			}
 		}
-		else if (other == null) {
-			claim(false);
+		else if (!borrow(Loan::secure)) {
+			send(() -> claim(false));
+			close();
 		}
-		else if (!other.isOfThisThread()) {
-			this.reliedOn = other;
-		}
-		if (other != null && other.transaction.equals(this.transaction)) {
+		if (this.loan != null && this.loan.lender().hasTransactionOf(this.own)) {
 			return; // only another resource commits now
 		}
-		if (other != null && other.beginRecord()) {
-			this.recordsFor = other;
+		// 2. The commit outlasts the owner's rollback, and overwrites no commit that has
+		// outlasted a newer holder's. Writing the record also compares it
+		if (this.loan != null && this.loan.beginRecord()) {
 			this.key.guard().recordCommit(this.key.resource(), this.key.token());
 		}
-		else if (this.basis != Basis.NOTHING_READ && !this.checked) {
+		else if (this.plan.lookup() != ClaimPlan.Lookup.NEVER && !this.lookedUp) {
 			this.key.guard().checkCommits(this.key.resource(), this.key.token());
 		}
-		complete();
-	}
-
-	private boolean commitsUnder(Claim other) {
-		if (!other.isOpen()) {
-			return false;
-		}
-		ManagedLease lease = other.claimant.lease();
-		if (!(other.repetition instanceof TerminableClaim terminable) || other.transaction.equals(this.transaction)) {
-			return other.beginCommit(other.repetition, lease::isConfirmed);
-		}
-		boolean marked = (other.equals(this.markedFor) || terminable.markReliance(this.claimant))
-				&& terminable.isMarkSeen();
-		// The mark ends with the commit, but the callbacks can still write after it
-		boolean markedThroughout = marked && !TransactionCallbacks.hasApplicationCallbacks();
-		if (other.beginCommit(() -> terminable.repeat(markedThroughout),
-				() -> marked && lease.isConfirmed() && terminable.hasNoSuccessor())) {
-			return true;
-		}
-		if (terminable.isDisconnected() && !lease.isSent() && !this.claimant.isConfirmed()) {
-			// A late claim would wait for the successor, which may wait for our rows
-			throw this.claimant.disconnected(false);
-		}
-		return false;
 	}
 
 	/**
-	 * Return whether this claim protects writes that belong to no transaction, and
-	 * therefore have no mark. Until their callback is over, no successor ends its
-	 * transaction.
+	 * Borrow the open claim of the key, or else put this one in its place.
+	 * @param usable a further condition for the loan
+	 * @return {@code false} if this claim has to be {@linkplain #send sent} now
 	 */
-	boolean protectsUnmarkedWrites() {
-		if (this.guard.equals(this.key.guard())) {
-			return true;
-		}
-		try {
-			if (!isOpen()) {
-				return false;
-			}
-			if (this.repetition instanceof TerminableClaim terminable) {
-				if (!beginCommit(() -> terminable.repeat(false), () -> false)) {
-					return false;
+	private boolean borrow(Predicate<Loan> usable) {
+		SharedClaim other;
+		while ((other = this.openClaims.putIfAbsent(this.key, this.own)) != null) {
+			if (other.isLendable()) {
+				this.loan = (this.loan != null && this.loan.lender().equals(other)) ? this.loan : loanOf(other);
+				if (usable.test(this.loan)) {
+					return true;
 				}
-				this.commits.release(isOfThisThread() ? 0 : 1);
 			}
-			return true;
+			other.end();
+		}
+		this.loan = null;
+		return false;
+	}
+
+	private Loan loanOf(SharedClaim other) {
+		// No successor can end one part of a transaction
+		return other.hasTransactionOf(this.own) ? new Loan(other) : loanOf(other, this.claimant);
+	}
+
+	private static Loan loanOf(SharedClaim other, LeaseClaimant borrower) {
+		return (other.repetition() instanceof TerminableClaim terminable)
+				? new TerminableLoan(other, terminable, borrower) : new Loan(other);
+	}
+
+	/** Return whether an open claim protects writes that belong to no transaction. */
+	static boolean coversTrailingWrites(@Nullable SharedClaim open) {
+		try {
+			return open != null && open.isLendable()
+					&& loanOf(open, new LeaseClaimant(open.lease())).coversTrailingWrites();
 		}
 		catch (StaleFencingTokenException | LockUnavailableException ex) {
 			// The writes need their own claim, whose failure rolls them back
@@ -292,86 +168,44 @@ final class Claim {
 		}
 	}
 
-	/**
-	 * Begin to commit another transaction under this claim. If that transaction is in
-	 * another thread, the transaction of this claim waits for its end.
-	 * @param check fails unless the claim is in force
-	 * @param confirmed asks the store instead, if the connection is busy
-	 * @return whether the claim is in force
-	 * @throws LockUnavailableException if the thread of this claim keeps its connection
-	 * busy for too long: it may be waiting for the transaction that wants to commit
-	 */
-	private boolean beginCommit(Runnable check, BooleanSupplier confirmed) {
-		boolean inner = isOfThisThread();
-		if (!isOpen() || !(inner || this.commits.tryAcquire())) {
-			return false;
-		}
-		CompletableFuture<Void> repeated = CompletableFuture.runAsync(check, inner ? Runnable::run : OTHER_THREADS);
-		if (isBusy(repeated) && confirmed.getAsBoolean()) {
-			// The connection may be waiting for a row of the committing transaction. The
-			// store confirms this holder, and the claim keeps later ones out
-			this.repetitions.add(repeated);
-			return true;
-		}
+	private Runnable claim(boolean comparesSnapshot) {
+		return this.guard.claimInTransaction(this.key.resource(), this.key.token(), comparesSnapshot);
+	}
+
+	/** Send a claim as its owner, and pass the guard's answer on to borrowers. */
+	private void send(Supplier<Runnable> request) {
+		this.role = Role.OWNER;
 		try {
-			Timeouts.join(repeated.copy(), Duration.ofSeconds(MAX_WAIT));
-			return true;
+			this.own.accept(request.get());
 		}
-		catch (CompletionException ex) {
-			// The transaction must not end while its connection may be in use here
-			var unused = repeated.whenComplete((done, failure) -> this.commits.release(inner ? 0 : 1));
-			if (ex.getCause() instanceof StaleFencingTokenException stale) {
-				throw stale;
-			}
-			if (ex.getCause() instanceof TimeoutException) {
-				throw new LockUnavailableException(("A transaction of thread '%s' is open under the same lock, and its "
-						+ "connection was busy for %d s. Perhaps it waits for a row that this transaction has changed. "
-						+ "Let the threads that share a lease change different rows, or work one after the other")
-					.formatted(this.thread.getName(), MAX_WAIT), ex, true);
-			}
-			return false; // an error has ended the transaction, and thus the claim
+		catch (StaleFencingTokenException ex) {
+			this.own.refuse(ex);
+			throw ex;
+		}
+		catch (Throwable ex) {
+			this.own.end();
+			throw ex;
 		}
 	}
 
-	/** Return whether the calling transaction is the one that records its commit. */
-	private boolean beginRecord() {
-		if (this.basis == Basis.CLAIMED || this.recorder == Thread.currentThread()) {
-			return false;
-		}
-		this.recording.acquireUninterruptibly();
-		if (this.recorded) {
-			this.recording.release();
-			return false;
-		}
-		this.recorder = Thread.currentThread();
-		return true;
+	/** Return whether transactions of several threads may wait for each other here. */
+	boolean crossesThreads() {
+		return (this.loan != null) ? !this.loan.isInner() : this.own.crossesThreads();
 	}
 
-	private static boolean isBusy(CompletableFuture<Void> repeated) {
-		return !Timeouts.await(repeated, Duration.ofMillis(BUSY));
+	/** Wait for the commits of other threads under this claim, and allow no further. */
+	void close() {
+		this.own.close();
 	}
 
-	/**
-	 * Called when the transaction is about to end. Waits for the transactions of other
-	 * threads that commit under this claim. From now on, only inner transactions can rely
-	 * on it.
-	 */
-	void complete() {
-		if (this.made && !this.completing) {
-			this.completing = true;
-			this.commits.acquireUninterruptibly(ALL_COMMITS);
-			this.repetitions.forEach((repeated) -> repeated.handle((done, failure) -> true).join());
-		}
-	}
-
-	/** Return whether another transaction has committed and has only its record. */
+	/** Return whether a borrower has committed, and has only its record. */
 	boolean hasInnerCommit() {
-		return this.recorded;
+		return this.own.innerCommit().exists();
 	}
 
 	/** Return whether the transaction, like its rivals, could miss such a record. */
 	boolean keepsSnapshot() {
-		return this.repetition instanceof OpenClaim open && open.keepsSnapshot();
+		return this.own.repetition() instanceof OpenClaim open && open.keepsSnapshot();
 	}
 
 	/**
@@ -379,23 +213,16 @@ final class Claim {
 	 * @param continues whether the critical section goes on after the transaction
 	 */
 	void restore(boolean continues) {
-		if (this.made && this.refusal == null && (this.recorded || continues)) {
+		if (this.role == Role.OWNER && !this.own.wasRefused() && (hasInnerCommit() || continues)) {
 			this.key.guard().claimAfterRollback(this.key.resource(), this.key.token());
 		}
 	}
 
 	/** Called when the transaction has ended. */
 	void end(boolean committed) {
-		if (this.recordsFor != null) {
-			this.recordsFor.recorded = committed;
-			this.recordsFor.recorder = null;
-			this.recordsFor.recording.release();
-			this.recordsFor = null;
-		}
-		this.openClaims.remove(this.key, this);
-		if (this.reliedOn != null) {
-			this.reliedOn.commits.release();
-			this.reliedOn = null;
+		this.own.end();
+		if (this.loan != null) {
+			this.loan.end(committed);
 		}
 	}
 
@@ -404,17 +231,9 @@ final class Claim {
 
 	}
 
-	/** The state of the lease before a claim. */
-	enum Basis {
+	enum Role {
 
-		/** The token has been claimed and committed. */
-		CLAIMED,
-
-		/** This may be the only claim. */
-		UNCLAIMED,
-
-		/** As {@link #UNCLAIMED}, and no data has been read that could be stale. */
-		NOTHING_READ
+		OWNER, BORROWER
 
 	}
 

@@ -21,18 +21,23 @@ import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.internal.base.transaction.TransactionReports;
 import org.lockspring.internal.base.transaction.TransactionState;
+import org.lockspring.transaction.ClaimPlan.Occasion;
 
 import org.springframework.transaction.TransactionException;
-import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * One lease in one transaction, from the first claim to the end of the transaction.
+ * One lease in one transaction, from the first claim to the end of the transaction. It
+ * belongs to the transaction's thread.
  * <p>
  * The claims are repeated before the commit. Whatever happened in between may have undone
  * them: a rollback to a savepoint, an error after which PostgreSQL releases all row
  * locks, or a deadlock for which MySQL and MariaDB roll back the whole transaction.
+ * <p>
+ * A commit calls {@link #beforeCommit}, {@link #beforeCompletion} and, through the
+ * listener {@link TransactionFence}, {@link #checkCommit}. So a transaction has closed
+ * the claims that it owns before it secures those that it borrows.
  */
 final class FencedLease implements TransactionSynchronization {
 
@@ -40,15 +45,16 @@ final class FencedLease implements TransactionSynchronization {
 
 	private final ManagedLease lease;
 
-	private final @Nullable TransactionExecution transaction;
-
-	private final boolean whole;
+	private final Occasion occasion;
 
 	private final Reporter reporter;
 
 	private final JoinAdvice advice;
 
 	private final List<Claim> claims = new ArrayList<>();
+
+	/** The transaction's role, which each claim passes on to the next. */
+	private Claim.Role role;
 
 	private @Nullable RuntimeException refusal;
 
@@ -62,25 +68,30 @@ final class FencedLease implements TransactionSynchronization {
 	/** A list of callbacks can outlive the transaction of an inner manager. */
 	private final Optional<TransactionStatus> status = TransactionState.status();
 
-	/**
-	 * Create an instance.
-	 * @param transaction the transaction, if its manager announces the commit to
-	 * {@link TransactionFence}; {@code null} if the lock was acquired inside an open one
-	 * @param whole whether the critical section consists of this transaction
-	 */
-	FencedLease(ManagedLease lease, @Nullable TransactionExecution transaction, boolean whole, Reporter reporter,
-			JoinAdvice advice) {
+	FencedLease(ManagedLease lease, Occasion occasion, Claim.Role role, Reporter reporter, JoinAdvice advice) {
 		this.reporter = reporter;
 		this.advice = advice;
 		this.lease = lease;
-		this.transaction = transaction;
-		this.whole = whole;
+		this.occasion = occasion;
+		this.role = role;
 		this.commitsBefore = lease.commits();
+	}
+
+	ManagedLease lease() {
+		return this.lease;
+	}
+
+	Occasion occasion() {
+		return this.occasion;
+	}
+
+	Claim.Role role() {
+		return this.role;
 	}
 
 	/** Return whether the lock was acquired inside the current transaction. */
 	boolean isClaimedInside(ManagedLease lease) {
-		return this.transaction == null && this.lease.equals(lease);
+		return this.occasion == Occasion.INSIDE && this.lease.equals(lease);
 	}
 
 	private boolean isOf(ManagedLease lease) {
@@ -91,9 +102,9 @@ final class FencedLease implements TransactionSynchronization {
 		return Stream.ofNullable(this.refusal);
 	}
 
-	void claim(Claim claim, boolean hasRead) {
+	void claim(Claim claim) {
 		this.claims.add(claim);
-		claim.make(this.transaction != null, hasRead);
+		this.role = claim.make(this.role);
 	}
 
 	/** Add a check whose exception rolls the transaction back. */
@@ -124,7 +135,7 @@ final class FencedLease implements TransactionSynchronization {
 					.formatted(LockRequest.describe(this.lease.key()), cause.getMessage()), cause, true)
 				: cause;
 		this.refusal = refusal;
-		if (this.whole) {
+		if (this.occasion == Occasion.SOLE) {
 			this.lease.refuse(refusal);
 		}
 		return refusal;
@@ -153,7 +164,7 @@ final class FencedLease implements TransactionSynchronization {
 				.formatted(LockRequest.describe(this.lease.key())));
 		}
 		try {
-			this.claims.forEach(Claim::repeat);
+			this.claims.forEach(Claim::secure);
 		}
 		catch (StaleFencingTokenException | TransactionException ex) {
 			throw refuse(ex);
@@ -191,13 +202,13 @@ final class FencedLease implements TransactionSynchronization {
 	@Override
 	public void beforeCommit(boolean readOnly) {
 		this.addedCheck.run();
-		if (this.refusal == null && this.claims.stream().anyMatch(Claim::isShared)) {
+		if (this.refusal == null && this.claims.stream().anyMatch(Claim::crossesThreads)) {
 			// These transactions wait for each other's commits, so a commit must not wait
 			// for a row
 			TransactionState.status().filter((status) -> !status.isRollbackOnly()).ifPresent(TransactionStatus::flush);
 		}
 		// Otherwise, the listener checks later, after the callbacks of others
-		if (this.refusal != null || this.transaction == null) {
+		if (this.refusal != null || this.occasion == Occasion.INSIDE) {
 			checkCommit();
 		}
 	}
@@ -205,11 +216,12 @@ final class FencedLease implements TransactionSynchronization {
 	@Override
 	public void beforeCompletion() {
 		for (Claim claim : this.claims) {
-			claim.complete();
+			claim.close();
 			if (claim.hasInnerCommit()) {
 				Report report = TransactionReports.innerCommit(this.lease, TransactionReports.names(this.lease));
 				if (this.reporter.wants(report) && claim.keepsSnapshot()) {
-					this.reporter.report((this.transaction == null) ? this.advice.explain(report, this.lease) : report);
+					this.reporter
+						.report((this.occasion == Occasion.INSIDE) ? this.advice.explain(report, this.lease) : report);
 				}
 			}
 		}
@@ -235,7 +247,7 @@ final class FencedLease implements TransactionSynchronization {
 	}
 
 	private void restoreClaims() {
-		boolean continues = this.transaction == null && this.lease.isValid()
+		boolean continues = this.occasion == Occasion.INSIDE && this.lease.isValid()
 				&& CurrentLock.leases(this.lease.key())
 					.stream()
 					.anyMatch((bound) -> bound instanceof ManagedLease managed && isOf(managed));

@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-import org.jspecify.annotations.Nullable;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.transaction.TransactionCallbacks;
+
 import org.springframework.transaction.TransactionExecution;
 
 /** The fenced leases among the callbacks of the current transaction. */
@@ -25,26 +25,27 @@ final class FencedLeases {
 	private FencedLeases() {
 	}
 
-	/**
-	 * Register a fenced lease, unless synchronization is not active.
-	 * @param transaction the transaction if the lease was claimed when it began
-	 */
-	static void register(FencedLease fenced, ManagedLease lease, @Nullable TransactionExecution transaction) {
+	/** Register a fenced lease, unless synchronization is not active. */
+	static void register(FencedLease fenced) {
 		TransactionCallbacks.current().ifPresent((callbacks) -> {
 			FencedLeases all = callbacks.state(FencedLeases.class, FencedLeases::new);
-			all.byAcquisition.computeIfAbsent(lease.acquisition(), (absent) -> new ArrayList<>(1)).add(fenced);
-			all.byKey.put(lease.key(), fenced);
-			if (transaction != null) {
-				all.byTransaction.computeIfAbsent(transaction, (absent) -> new ArrayList<>(1)).add(fenced);
-			}
+			all.byAcquisition.computeIfAbsent(fenced.lease().acquisition(), (absent) -> new ArrayList<>(1)).add(fenced);
+			all.byKey.put(fenced.lease().key(), fenced);
 			// Callbacks after the commit are no longer protected by this transaction
 			callbacks.registerFirst(fenced);
 		});
 	}
 
+	/** The same for a lease that was claimed when a transaction began. */
+	static void register(FencedLease fenced, TransactionExecution transaction) {
+		register(fenced);
+		current().forEach(
+				(all) -> all.byTransaction.computeIfAbsent(transaction, (absent) -> new ArrayList<>(1)).add(fenced));
+	}
+
 	/** Remember a lease that a conflict has kept from joining the transaction. */
-	static void refused(FencedLease fenced, ManagedLease lease) {
-		current().forEach((all) -> all.byKey.put(lease.key(), fenced));
+	static void refused(FencedLease fenced) {
+		current().forEach((all) -> all.byKey.put(fenced.lease().key(), fenced));
 	}
 
 	/**

@@ -2,6 +2,7 @@ package org.lockspring.transaction;
 
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,6 +29,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.TrackedLease;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
@@ -45,6 +47,8 @@ import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.internal.base.transaction.WriteProbe;
 import org.lockspring.internal.base.work.SoleTransaction;
+import org.lockspring.transaction.ClaimPlan.Fact;
+import org.lockspring.transaction.ClaimPlan.Occasion;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
@@ -99,7 +103,7 @@ public final class TransactionFence
 	/** How those transactions wait for a blocked key, at each guard that they use. */
 	private final Map<String, Map<FencingGuard, ClaimWait>> waits = new ConcurrentHashMap<>();
 
-	private final ConcurrentMap<Claim.Key, Claim> openClaims = new ConcurrentHashMap<>();
+	private final ConcurrentMap<Claim.Key, SharedClaim> openClaims = new ConcurrentHashMap<>();
 
 	/** The time by which all guards had committed the claim of an acquisition. */
 	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
@@ -202,7 +206,7 @@ public final class TransactionFence
 				claimAhead(lease);
 			}
 			if (TransactionState.canWrite()) {
-				fence(lease, null);
+				fenceInside(lease);
 			}
 		}
 		catch (StaleFencingTokenException ex) {
@@ -238,7 +242,7 @@ public final class TransactionFence
 		}
 		try {
 			if (FencedLeases.of(lease).findAny().isEmpty()) {
-				fence(lease, null);
+				fenceInside(lease);
 			}
 		}
 		catch (StaleFencingTokenException ex) {
@@ -268,9 +272,7 @@ public final class TransactionFence
 			SortedMap<String, FencingToken> tokens = new TreeMap<>();
 			// An open claim protects the commit, and another one would wait for it
 			leases.stream()
-				.filter((writer) -> Optional.ofNullable(this.openClaims.get(key(guard, writer)))
-					.filter(Claim::protectsUnmarkedWrites)
-					.isEmpty())
+				.filter((writer) -> !Claim.coversTrailingWrites(this.openClaims.get(key(guard, writer))))
 				.forEach((writer) -> tokens.put(writer.name(), token(writer)));
 			if (guard.commitTrailingWrites(tokens)) {
 				// A section that was one transaction stays one
@@ -398,14 +400,7 @@ public final class TransactionFence
 		TransactionState.begun(status);
 		if (!transaction.isReadOnly()) {
 			this.unfenced.checkSeparate();
-			List<ManagedLease> leases = toClaim();
-			for (ManagedLease lease : leases) {
-				if (!fence(lease, transaction)) {
-					// It is no mistake of the application that the others are not claimed
-					leases.forEach(TransactionFence::use);
-					return;
-				}
-			}
+			fenceAtBegin(transaction, toClaim());
 		}
 	}
 
@@ -423,69 +418,107 @@ public final class TransactionFence
 			.toList();
 	}
 
-	/**
-	 * Claim in the current transaction.
-	 * @param transaction the transaction if it has just begun; {@code null} if the lock
-	 * was acquired inside of it
-	 * @return {@code false} if the key is blocked, so that further claims would only keep
-	 * the connection of a transaction that cannot commit
-	 */
-	private boolean fence(ManagedLease lease, @Nullable TransactionExecution transaction) {
-		String name = String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
-		String expected = lease.request().transaction();
-		// The method may begin another transaction than its own, or none
-		boolean whole = transaction != null && SoleTransaction.declares(expected, name);
-		FencedLease fenced = new FencedLease(lease, transaction, whole, this.reporter, this.advice);
-		boolean synchronizes = TransactionSynchronizationManager.isSynchronizationActive();
+	private void fenceAtBegin(TransactionExecution transaction, List<ManagedLease> leases) {
+		Claim.Role role = Claim.Role.OWNER;
+		for (ManagedLease lease : leases) {
+			// The method may begin another transaction than its own, or none
+			boolean sole = SoleTransaction.declares(lease.request().transaction(), transactionName());
+			FencedLease fenced = new FencedLease(lease, sole ? Occasion.SOLE : Occasion.BEGIN, role, this.reporter,
+					this.advice);
+			Outcome outcome = fence(fenced);
+			FencedLeases.register(fenced, transaction);
+			if (outcome == Outcome.BLOCKED) {
+				// It is no mistake of the application that the others are not claimed
+				leases.forEach(TransactionFence::use);
+				return;
+			}
+			TransactionState.writesUnder(lease, outcome == Outcome.CLAIMED && sole && fenced.hasClaims());
+			role = fenced.role();
+		}
+	}
+
+	/** An exception from here would leave the new transaction open on the thread. */
+	private Outcome fence(FencedLease fenced) {
 		try {
-			List<FencingGuard> joining = synchronizes
-					? guards(lease).filter(FencingGuard::joinsCurrentTransaction).toList() : List.of();
-			if (whole && !this.sufficient.containsKey(expected)) {
-				this.waits.put(expected, waitsAt(joining));
-				this.sufficient.put(expected, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
-			}
-			for (FencingGuard guard : joining) {
-				use(lease);
-				// Without a claim ahead, a snapshot from the beginning can predate an
-				// older holder's commit
-				boolean hasRead = (transaction == null) ? mayPredate(lease) : !this.claimOnAcquire
-						&& !(whole && this.sufficient.getOrDefault(expected, List.of()).contains(guard));
-				fenced.claim(new Claim(key(guard, lease), this.openClaims, basis(whole, transaction == null),
-						new LeaseClaimant(lease)), hasRead);
-			}
-			if (joining.isEmpty()) {
-				this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
-			}
-			this.unfenced.watchSuspensions(lease);
+			claim(fenced);
+			return Outcome.CLAIMED;
+		}
+		catch (StaleFencingTokenException ex) {
+			fenced.refuse(explain(fenced.lease(), ex));
+			return Outcome.REFUSED;
 		}
 		catch (RuntimeException ex) {
-			if (transaction == null) {
-				fenced.end(false);
-				if (ex instanceof TransactionConflict) {
-					FencedLeases.refused(fenced, lease);
-					throw fenced.refuse(this.advice.explain(ex, lease));
-				}
-				throw ex;
+			if (!AlreadyLogged.marks(ex)) {
+				logger.warn("Transaction '%s' could not be fenced by lock %s and will not commit"
+					.formatted(transactionName(), LockRequest.describe(fenced.lease().key())), ex);
 			}
-			// An exception from here would leave the transaction open on the thread
-			if (ex instanceof StaleFencingTokenException stale) {
-				fenced.refuse(explain(lease, stale));
-			}
-			else if (AlreadyLogged.marks(ex)) {
-				fenced.refuse(ex);
-			}
-			else {
-				logger.warn("Transaction '%s' could not be fenced by lock %s and will not commit".formatted(name,
-						LockRequest.describe(lease.key())), ex);
-				fenced.refuse(ex);
-			}
+			fenced.refuse(ex);
+			return (ex instanceof LockUnavailableException) ? Outcome.BLOCKED : Outcome.REFUSED;
 		}
-		FencedLeases.register(fenced, lease, transaction);
-		if (fenced.refusal().anyMatch(AlreadyLogged::marks)) {
-			return false; // it commits nothing, even if its rollback finds no connection
+	}
+
+	/** Claim in a transaction that was open before. Its code gets any exception. */
+	private void fenceInside(ManagedLease lease) {
+		FencedLease fenced = new FencedLease(lease, Occasion.INSIDE, Claim.Role.OWNER, this.reporter, this.advice);
+		try {
+			claim(fenced);
 		}
-		TransactionState.writesUnder(lease, whole && fenced.hasClaims());
-		return true;
+		catch (RuntimeException ex) {
+			fenced.end(false);
+			if (ex instanceof TransactionConflict) {
+				FencedLeases.refused(fenced);
+				throw fenced.refuse(this.advice.explain(ex, lease));
+			}
+			throw ex;
+		}
+		FencedLeases.register(fenced);
+		TransactionState.writesUnder(lease, false);
+	}
+
+	/** Claim at each guard that joins the current transaction. */
+	private void claim(FencedLease fenced) {
+		ManagedLease lease = fenced.lease();
+		List<FencingGuard> joining = TransactionSynchronizationManager.isSynchronizationActive()
+				? guards(lease).filter(FencingGuard::joinsCurrentTransaction).toList() : List.of();
+		String declared = lease.request().transaction();
+		if (fenced.occasion() == Occasion.SOLE && !this.sufficient.containsKey(declared)) {
+			this.waits.put(declared, waitsAt(joining));
+			this.sufficient.put(declared, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
+		}
+		for (FencingGuard guard : joining) {
+			use(lease);
+			ClaimPlan plan = ClaimPlan.of(fenced.occasion(), facts(fenced.occasion(), lease, guard));
+			fenced.claim(new Claim(key(guard, lease), this.openClaims, plan, new LeaseClaimant(lease)));
+		}
+		if (joining.isEmpty()) {
+			this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
+		}
+		this.unfenced.watchSuspensions(lease);
+	}
+
+	/** Find out only what can matter on an occasion, since that takes time. */
+	private Set<Fact> facts(Occasion occasion, ManagedLease lease, FencingGuard guard) {
+		Set<Fact> facts = EnumSet.noneOf(Fact.class);
+		if (this.claimOnAcquire) {
+			facts.add(Fact.CLAIMS_ON_ACQUIRE);
+		}
+		if (guard.keepsFirstClaim()) {
+			facts.add(Fact.KEEPS_FIRST_CLAIM);
+		}
+		if (this.sufficient.getOrDefault(lease.request().transaction(), List.of()).contains(guard)) {
+			facts.add(Fact.READS_AFTER_CLAIM);
+		}
+		if (occasion == Occasion.SOLE && this.keepsData.getAsBoolean()) {
+			facts.add(Fact.KEEPS_DATA);
+		}
+		if (occasion == Occasion.INSIDE && beganAfterClaim(lease)) {
+			facts.add(Fact.BEGAN_AFTER_CLAIM);
+		}
+		return facts;
+	}
+
+	private static String transactionName() {
+		return String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
 	}
 
 	private static Map<FencingGuard, ClaimWait> waitsAt(List<FencingGuard> guards) {
@@ -498,24 +531,14 @@ public final class TransactionFence
 		return waits;
 	}
 
-	/**
-	 * Return whether the open transaction may have read data that an older holder has
-	 * changed since. On MySQL, checking that can start its snapshot too early.
-	 */
-	private boolean mayPredate(ManagedLease lease) {
+	/** On MySQL, a needless comparison of the snapshot could start it too early. */
+	private boolean beganAfterClaim(ManagedLease lease) {
 		Long claimed = this.claimedAt.get(lease.acquisition());
-		return claimed == null || !TransactionState.beganAfter(claimed);
+		return claimed != null && TransactionState.beganAfter(claimed);
 	}
 
 	private Stream<FencingGuard> guards(ManagedLease lease) {
 		return this.guards.get().stream().map((guard) -> lease.isSent() ? guard.forSenders() : guard);
-	}
-
-	private Claim.Basis basis(boolean whole, boolean inside) {
-		if (whole && !this.keepsData.getAsBoolean()) {
-			return Claim.Basis.NOTHING_READ;
-		}
-		return (whole || inside || !this.claimOnAcquire) ? Claim.Basis.UNCLAIMED : Claim.Basis.CLAIMED;
 	}
 
 	private static Claim.Key key(FencingGuard guard, ManagedLease lease) {
@@ -559,6 +582,23 @@ public final class TransactionFence
 	private void end(TransactionExecution transaction, int status) {
 		FencedLeases.in(transaction).forEach((fenced) -> fenced.afterCompletion(status));
 		TransactionState.ended(transaction, status).ifPresent((lost) -> this.terminations.put(transaction, lost));
+	}
+
+	/** What has become of a lease's claims in a new transaction. */
+	private enum Outcome {
+
+		CLAIMED,
+
+		/** The transaction cannot commit. */
+		REFUSED,
+
+		/**
+		 * The same, because a guard could not take the claim. Further claims would only
+		 * keep the connection, and the transaction does not count as a possible commit,
+		 * even if its rollback finds no connection.
+		 */
+		BLOCKED
+
 	}
 
 }

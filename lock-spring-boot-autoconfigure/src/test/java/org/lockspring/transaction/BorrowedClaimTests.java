@@ -207,6 +207,40 @@ class BorrowedClaimTests {
 			.endsWith("second looks for inner commits", "second commits", "first rolls back", "first claims b again");
 	}
 
+	@Test
+	void borrowerOfAnotherThreadClaimsItsLaterKeysOnlyAtItsCommit() {
+		LockLease b = acquire("b");
+		this.events.clear();
+		this.first.begin(this.a).join();
+		this.second.begin(this.a, b).join();
+		assertThat(this.events).containsExactly("first claims a");
+		this.second.commit().join();
+		assertThat(this.events).containsSubsequence("first's a is verified", "second claims b", "second commits");
+	}
+
+	@Test
+	void innerTransactionClaimsItsLaterKeysAtOnce() {
+		LockLease b = acquire("b");
+		this.events.clear();
+		this.first.begin(this.a).join();
+		this.first.begin(this.a, b).join();
+		assertThat(this.events).containsExactly("first claims a", "first claims b");
+	}
+
+	@Test
+	void claimAtTheCommitIsNotLentWhileItsTransactionCanStillRollBack() {
+		beginBoth();
+		this.third.begin(this.a).join();
+		this.first.commit().join();
+		CompletableFuture<Void> answer = failAt("second looks for inner commits",
+				new CannotAcquireLockException("deadlock"));
+		CompletableFuture<Void> failing = this.second.blocked(this.second.commit());
+		this.third.commit().join();
+		answer.complete(null);
+		assertThatException().isThrownBy(failing::join).withCauseInstanceOf(CannotAcquireLockException.class);
+		assertThat(this.events).contains("third claims a").doesNotContain("second's a is verified");
+	}
+
 	private void beginBoth() {
 		this.first.begin(this.a).join();
 		this.second.begin(this.a).join();

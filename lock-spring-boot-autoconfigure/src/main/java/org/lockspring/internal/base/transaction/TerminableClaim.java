@@ -14,7 +14,7 @@ public interface TerminableClaim extends OpenClaim {
 	 * claim's transaction only after the marked one.
 	 * @return {@code false} if the mark could not be set
 	 */
-	boolean markReliance(Claimant claimant);
+	boolean markBorrower(Claimant claimant);
 
 	/**
 	 * Return whether every successor will see the mark that has just been set. One may

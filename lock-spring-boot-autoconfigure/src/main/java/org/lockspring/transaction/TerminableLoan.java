@@ -1,0 +1,58 @@
+package org.lockspring.transaction;
+
+import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.base.transaction.TerminableClaim;
+import org.lockspring.internal.base.transaction.TransactionCallbacks;
+
+/**
+ * The loan of a claim whose transaction a successor may end. That must not happen under
+ * the borrower's commit. So the borrower sets a mark, which makes successors end it
+ * first. Where they could miss the mark, it exempts the owner instead.
+ */
+final class TerminableLoan extends Loan {
+
+	private final TerminableClaim claim;
+
+	private final LeaseClaimant borrower;
+
+	/** Whether the borrower has a mark that nothing can undo. */
+	private boolean marked;
+
+	TerminableLoan(SharedClaim lender, TerminableClaim claim, LeaseClaimant borrower) {
+		super(lender);
+		this.claim = claim;
+		this.borrower = borrower;
+	}
+
+	/** Without a mark, a successor would wait for the rows of a stalled borrower. */
+	@Override
+	void begin(boolean lasting) {
+		this.marked = this.claim.markBorrower(this.borrower) && lasting;
+	}
+
+	@Override
+	boolean secure() {
+		ManagedLease lease = lender().lease();
+		boolean seen = (this.marked || this.claim.markBorrower(this.borrower)) && this.claim.isMarkSeen();
+		// The mark ends with the commit, but the callbacks can still write after it
+		boolean seenThroughout = seen && !TransactionCallbacks.hasApplicationCallbacks();
+		if (verify(() -> this.claim.repeat(seenThroughout),
+				() -> seen && lease.isConfirmed() && this.claim.hasNoSuccessor())) {
+			return true;
+		}
+		if (this.claim.isDisconnected() && !lease.isSent() && !this.borrower.isConfirmed()) {
+			// A late claim would wait for the successor, which may wait for our rows
+			throw this.borrower.disconnected(false);
+		}
+		return false;
+	}
+
+	/** These writes have no mark, so the owner is exempt until their callback is over. */
+	@Override
+	boolean coversTrailingWrites() {
+		boolean exempt = verify(() -> this.claim.repeat(false), () -> false);
+		unpin();
+		return exempt;
+	}
+
+}
