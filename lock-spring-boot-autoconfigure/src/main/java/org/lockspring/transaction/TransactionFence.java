@@ -2,9 +2,7 @@ package org.lockspring.transaction;
 
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,13 +39,11 @@ import org.lockspring.internal.base.failure.TransactionConflict;
 import org.lockspring.internal.base.lease.WatchedLease;
 import org.lockspring.internal.base.report.AlreadyLogged;
 import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.transaction.CheckingGuard;
 import org.lockspring.internal.base.transaction.ClaimWait;
 import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.internal.base.transaction.WriteProbe;
 import org.lockspring.internal.base.work.SoleTransaction;
-import org.lockspring.transaction.ClaimPlan.Fact;
 import org.lockspring.transaction.ClaimPlan.Occasion;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -90,23 +86,10 @@ public final class TransactionFence
 
 	private final Supplier<? extends List<FencingGuard>> guards;
 
-	private final boolean claimOnAcquire;
+	private final ClaimPlanner planner;
 
-	private final BooleanSupplier keepsData;
-
-	/**
-	 * The guards at which the first claim of a transaction was enough, by
-	 * {@link LockRequest#transaction}.
-	 */
-	private final Map<String, List<FencingGuard>> sufficient = new ConcurrentHashMap<>();
-
-	/** How those transactions wait for a blocked key, at each guard that they use. */
-	private final Map<String, Map<FencingGuard, ClaimWait>> waits = new ConcurrentHashMap<>();
-
+	/** The claims that other transactions can borrow. */
 	private final ConcurrentMap<Claim.Key, SharedClaim> openClaims = new ConcurrentHashMap<>();
-
-	/** The time by which all guards had committed the claim of an acquisition. */
-	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
 	/**
 	 * The exceptions of transactions that a successor has ended, until they are thrown.
@@ -145,8 +128,7 @@ public final class TransactionFence
 	public TransactionFence(Supplier<? extends List<FencingGuard>> guards, boolean claimOnAcquire,
 			BooleanSupplier keepsData) {
 		this.guards = guards;
-		this.claimOnAcquire = claimOnAcquire;
-		this.keepsData = keepsData;
+		this.planner = new ClaimPlanner(claimOnAcquire, keepsData);
 	}
 
 	@Override
@@ -202,7 +184,7 @@ public final class TransactionFence
 			commitTrailingWrites(lease, CurrentLock.leases().stream());
 		}
 		try {
-			if (this.claimOnAcquire) {
+			if (this.planner.claimsOnAcquire()) {
 				claimAhead(lease);
 			}
 			if (TransactionState.canWrite()) {
@@ -299,7 +281,7 @@ public final class TransactionFence
 		if (lease instanceof TrackedLease tracked) {
 			TransactionState.writesUnder(tracked, false);
 		}
-		if (this.claimOnAcquire) {
+		if (this.planner.claimsOnAcquire()) {
 			this.guards.get()
 				.stream()
 				.filter((guard) -> !guard.joinsCurrentTransaction())
@@ -324,30 +306,19 @@ public final class TransactionFence
 		return regression;
 	}
 
-	/**
-	 * Return the guards at which the claim at the beginning of the next transaction is
-	 * enough, because nothing runs before it.
-	 */
-	private List<FencingGuard> claimedAtBegin(ManagedLease lease) {
-		List<FencingGuard> found = this.sufficient.getOrDefault(lease.request().transaction(), List.of());
-		return (found.isEmpty() || TransactionSynchronizationManager.isActualTransactionActive()
-				|| TransactionSynchronizationManager.isSynchronizationActive() || this.keepsData.getAsBoolean())
-						? List.of() : found;
-	}
-
 	/** Claim at the guards that do not join the current transaction, or the next one. */
 	private void claimAhead(ManagedLease lease) {
 		boolean active = TransactionSynchronizationManager.isActualTransactionActive();
 		if (!active && this.guards.get().isEmpty()) {
 			return;
 		}
-		List<FencingGuard> later = claimedAtBegin(lease);
+		List<FencingGuard> later = this.planner.claimedAtBegin(lease);
 		// A guard of the application may take an ending transaction for an open one
 		boolean open = TransactionState.isOpen();
 		guards(lease).filter((guard) -> !later.contains(guard) && !(open && guard.joinsCurrentTransaction()))
 			.forEach((guard) -> new LeaseClaimant(lease).at(guard).claim(lease.name(), token(lease)));
 		if (!active && later.isEmpty()) {
-			this.claimedAt.put(lease.acquisition(), System.nanoTime());
+			this.planner.claimedAhead(lease);
 		}
 	}
 
@@ -381,8 +352,7 @@ public final class TransactionFence
 	}
 
 	private boolean awaitClaims(ManagedLease lease) {
-		for (Map.Entry<FencingGuard, ClaimWait> wait : this.waits.getOrDefault(lease.request().transaction(), Map.of())
-			.entrySet()) {
+		for (Map.Entry<FencingGuard, ClaimWait> wait : this.planner.waits(lease).entrySet()) {
 			if (!this.openClaims.containsKey(key(wait.getKey(), lease))
 					&& !wait.getValue().await(lease.name(), token(lease), new LeaseClaimant(lease))) {
 				return false;
@@ -480,14 +450,12 @@ public final class TransactionFence
 		ManagedLease lease = fenced.lease();
 		List<FencingGuard> joining = TransactionSynchronizationManager.isSynchronizationActive()
 				? guards(lease).filter(FencingGuard::joinsCurrentTransaction).toList() : List.of();
-		String declared = lease.request().transaction();
-		if (fenced.occasion() == Occasion.SOLE && !this.sufficient.containsKey(declared)) {
-			this.waits.put(declared, waitsAt(joining));
-			this.sufficient.put(declared, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
+		if (fenced.occasion() == Occasion.SOLE) {
+			this.planner.learn(lease, joining);
 		}
 		for (FencingGuard guard : joining) {
 			use(lease);
-			ClaimPlan plan = ClaimPlan.of(fenced.occasion(), facts(fenced.occasion(), lease, guard));
+			ClaimPlan plan = this.planner.plan(fenced.occasion(), lease, guard);
 			fenced.claim(new Claim(key(guard, lease), this.openClaims, plan, new LeaseClaimant(lease)));
 		}
 		if (joining.isEmpty()) {
@@ -496,45 +464,8 @@ public final class TransactionFence
 		this.unfenced.watchSuspensions(lease);
 	}
 
-	/** Find out only what can matter on an occasion, since that takes time. */
-	private Set<Fact> facts(Occasion occasion, ManagedLease lease, FencingGuard guard) {
-		Set<Fact> facts = EnumSet.noneOf(Fact.class);
-		if (this.claimOnAcquire) {
-			facts.add(Fact.CLAIMS_ON_ACQUIRE);
-		}
-		if (guard.keepsFirstClaim()) {
-			facts.add(Fact.KEEPS_FIRST_CLAIM);
-		}
-		if (this.sufficient.getOrDefault(lease.request().transaction(), List.of()).contains(guard)) {
-			facts.add(Fact.READS_AFTER_CLAIM);
-		}
-		if (occasion == Occasion.SOLE && this.keepsData.getAsBoolean()) {
-			facts.add(Fact.KEEPS_DATA);
-		}
-		if (occasion == Occasion.INSIDE && beganAfterClaim(lease)) {
-			facts.add(Fact.BEGAN_AFTER_CLAIM);
-		}
-		return facts;
-	}
-
 	private static String transactionName() {
 		return String.valueOf(TransactionSynchronizationManager.getCurrentTransactionName());
-	}
-
-	private static Map<FencingGuard, ClaimWait> waitsAt(List<FencingGuard> guards) {
-		Map<FencingGuard, ClaimWait> waits = new LinkedHashMap<>();
-		for (FencingGuard guard : guards) {
-			if (guard instanceof CheckingGuard checking) {
-				waits.put(guard, checking.waitBeforeBegin());
-			}
-		}
-		return waits;
-	}
-
-	/** On MySQL, a needless comparison of the snapshot could start it too early. */
-	private boolean beganAfterClaim(ManagedLease lease) {
-		Long claimed = this.claimedAt.get(lease.acquisition());
-		return claimed != null && TransactionState.beganAfter(claimed);
 	}
 
 	private Stream<FencingGuard> guards(ManagedLease lease) {

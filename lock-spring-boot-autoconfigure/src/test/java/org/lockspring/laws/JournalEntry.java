@@ -27,6 +27,7 @@ import org.lockspring.laws.Journal.Step;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.transaction.LockedTransactionTemplate;
 import org.lockspring.transaction.TransactionFence;
+
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -34,6 +35,7 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -95,7 +97,11 @@ final class JournalEntry implements AutoCloseable {
 		}
 		// The fence learns from the first call of a method, and this is another method
 		// now
-		((Map<?, ?>) ReflectionTestUtils.getField(this.instance.get(TransactionFence.class), "sufficient")).clear();
+		Object fence = this.instance.get(TransactionFence.class);
+		// The releases have no planner
+		Object planner = (ReflectionUtils.findField(TransactionFence.class, "planner") != null)
+				? ReflectionTestUtils.getField(fence, "planner") : fence;
+		((Map<?, ?>) ReflectionTestUtils.getField(planner, "sufficient")).clear();
 		if (this.program.has(Entry.ONCE)) {
 			this.instance.transaction(Propagation.REQUIRED)
 				.executeWithoutResult((status) -> new JdbcTemplate(this.instance.get(DataSource.class))
