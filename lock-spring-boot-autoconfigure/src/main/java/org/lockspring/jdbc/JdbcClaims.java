@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 import javax.sql.DataSource;
 
@@ -22,10 +23,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.util.function.SingletonSupplier;
 
-/**
- * Sends the claims of one guard, and explains their failures. A claim without a
- * {@link Claimant} neither ends a stale transaction, nor marks its own.
- */
+/** Sends the claims of one guard, and explains their failures. */
 final class JdbcClaims {
 
 	private static final String REMEDY = "On PostgreSQL, MySQL and MariaDB, set " + TerminationSettings.PROPERTY
@@ -77,19 +75,19 @@ final class JdbcClaims {
 	 * Claim outside of the thread's transaction.
 	 * @param connected whether the thread has a connection
 	 */
-	void claimAndCommit(FenceClaim claim, boolean connected, @Nullable Claimant claimant) {
+	void claimAndCommit(FenceClaim claim, boolean connected, ClaimStatements statements) {
 		try {
 			// A second connection for each caller could exhaust the pool
 			if (connected && table().session().withConnection(Connection::getAutoCommit)) {
-				this.autoCommit.retry(() -> claimAndCommit(table(), claim, claimant));
+				this.autoCommit.retry(() -> claimAndCommit(table(), claim, statements));
 			}
 			else {
-				this.blocked.await(claim, timeout(), isBlocked(claim, claimant));
+				this.blocked.await(claim, timeout(), isBlocked(claim, statements));
 				this.autoCommit.callRepeatable((session) -> {
 					if (isForeign(session)) {
 						this.reporter.report(ForeignTransactions.surrounds(claim.resource()));
 					}
-					return claimAndCommit(table(session), claim, claimant);
+					return claimAndCommit(table(session), claim, statements);
 				});
 			}
 			this.blocked.claimed(claim);
@@ -104,9 +102,8 @@ final class JdbcClaims {
 		}
 	}
 
-	private boolean claimAndCommit(FenceTable table, FenceClaim claim, @Nullable Claimant claimant) {
-		use(table, (claimant == null) ? () -> table.claim(claim, true)
-				: () -> stale().orElseThrow().claimAndCommit(table, claim, claimant, timeout()));
+	private boolean claimAndCommit(FenceTable table, FenceClaim claim, ClaimStatements statements) {
+		use(table, () -> statements.claimAndCommit(table, claim, timeout()));
 		return true;
 	}
 
@@ -116,17 +113,15 @@ final class JdbcClaims {
 	}
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimInTransaction}. */
-	void claimInTransaction(FenceClaim claim, boolean hasRead, @Nullable Claimant claimant) {
-		watch(claim, (claimant == null) ? () -> table().claimInTransaction(claim, hasRead) : () -> stale().orElseThrow()
-			.claimInTransaction(table(), claim, hasRead, claimant, timeoutInTransaction()));
+	void claimInTransaction(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
+		watch(claim, () -> statements.claimInTransaction(table(), claim, hasRead, timeoutInTransaction()));
 		this.blocked.claimed(claim);
 	}
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimAndCheck}. */
-	boolean claimAndCheck(FenceClaim claim, @Nullable Claimant claimant) {
+	boolean claimAndCheck(FenceClaim claim, ClaimStatements statements) {
 		AtomicBoolean claimed = new AtomicBoolean();
-		watch(claim, () -> claimed.set((claimant == null) ? table().claimAndCheck(claim)
-				: stale().orElseThrow().claimAndCheck(table(), claim, claimant)));
+		watch(claim, () -> claimed.set(statements.claimAndCheck(table(), claim)));
 		return claimed.get();
 	}
 
@@ -156,25 +151,16 @@ final class JdbcClaims {
 
 	/** Wait as {@link ClaimWait#await}. */
 	boolean awaitBeforeBegin(FenceClaim claim, Duration timeout, Claimant claimant) {
-		return this.blocked.awaitBeforeBegin(claim, timeout, isBlocked(claim, claimant));
+		ClaimStatements statements = stale().map((ending) -> ending.claimsOf(claimant)).orElse(ClaimStatements.PLAIN);
+		return this.blocked.awaitBeforeBegin(claim, timeout, isBlocked(claim, statements));
 	}
 
-	/**
-	 * Return the poll of one caller, which also tries to end the blockage.
-	 */
-	private BooleanSupplier isBlocked(FenceClaim claim, @Nullable Claimant claimant) {
-		AtomicBoolean undecided = new AtomicBoolean(true);
+	/** Return the poll of one caller. */
+	private BooleanSupplier isBlocked(FenceClaim claim, ClaimStatements statements) {
+		Predicate<FenceTable> staysBlocked = statements.whenBlocked(claim);
 		return () -> this.autoCommit.call((session) -> {
 			FenceTable found = table(session);
-			if (isForeign(session) || !found.isBlocked(claim)) {
-				return false;
-			}
-			StaleTransactions ending = this.stale;
-			if (ending == null || claimant == null || !undecided.get()) {
-				return true;
-			}
-			undecided.set(ending.endBlockage(found, claim, claimant));
-			return found.isBlocked(claim);
+			return !isForeign(session) && found.isBlocked(claim) && staysBlocked.test(found);
 		});
 	}
 

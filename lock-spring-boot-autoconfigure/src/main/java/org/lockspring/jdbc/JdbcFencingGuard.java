@@ -93,8 +93,8 @@ public final class JdbcFencingGuard
 
 	private final boolean sent;
 
-	/** {@code null} unless this object is {@link #terminatingFor} one lease. */
-	private final @Nullable Claimant claimant;
+	/** Plain, unless this object is {@link #terminatingFor} one lease. */
+	private final ClaimStatements statements;
 
 	private final Reporter reporter;
 
@@ -161,11 +161,11 @@ public final class JdbcFencingGuard
 		this.reporter = new Reporter();
 		this.claims = new JdbcClaims(this.dataSource, tables, claimTimeout, this.autoCommit, this.reporter);
 		this.sent = false;
-		this.claimant = null;
-		this.senders = new JdbcFencingGuard(this, true, null);
+		this.statements = ClaimStatements.PLAIN;
+		this.senders = new JdbcFencingGuard(this, true, this.statements);
 	}
 
-	private JdbcFencingGuard(JdbcFencingGuard local, boolean sent, @Nullable Claimant claimant) {
+	private JdbcFencingGuard(JdbcFencingGuard local, boolean sent, ClaimStatements statements) {
 		this.dataSource = local.dataSource;
 		this.namespace = local.namespace;
 		this.claims = local.claims;
@@ -175,7 +175,7 @@ public final class JdbcFencingGuard
 		this.oldRows = local.oldRows;
 		this.reporter = local.reporter;
 		this.sent = sent;
-		this.claimant = claimant;
+		this.statements = statements;
 		this.senders = sent ? this : local.senders;
 	}
 
@@ -193,7 +193,7 @@ public final class JdbcFencingGuard
 	/** For the library only. */
 	@Override
 	public Optional<FencingGuard> terminatingFor(Claimant claimant) {
-		return this.claims.stale().map((stale) -> new JdbcFencingGuard(this, this.sent, claimant));
+		return this.claims.stale().map((stale) -> new JdbcFencingGuard(this, this.sent, stale.claimsOf(claimant)));
 	}
 
 	@Override
@@ -213,7 +213,7 @@ public final class JdbcFencingGuard
 	@Override
 	public void claim(String resource, FencingToken token) {
 		if (joinsCurrentTransaction()) {
-			this.claims.claimInTransaction(begin(resource, token), false, this.claimant);
+			this.claims.claimInTransaction(begin(resource, token), false, this.statements);
 			return;
 		}
 		boolean connected = TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
@@ -223,7 +223,7 @@ public final class JdbcFencingGuard
 		if (!connected && postpone(resource, token) && !Routing.hasRoute(this.dataSource)) {
 			return;
 		}
-		this.claims.claimAndCommit(begin(resource, token), connected, this.claimant);
+		this.claims.claimAndCommit(begin(resource, token), connected, this.statements);
 	}
 
 	/** Claim again after advice that may choose another database. */
@@ -267,14 +267,14 @@ public final class JdbcFencingGuard
 
 	@Override
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
-		this.claims.claimInTransaction(begin(resource, token), hasRead, this.claimant);
+		this.claims.claimInTransaction(begin(resource, token), hasRead, this.statements);
 		return openClaim(resource, token);
 	}
 
 	/** For the library only. */
 	@Override
 	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
-		return this.claims.claimAndCheck(begin(resource, token), this.claimant) ? openClaim(resource, token) : null;
+		return this.claims.claimAndCheck(begin(resource, token), this.statements) ? openClaim(resource, token) : null;
 	}
 
 	/** For the library only. */

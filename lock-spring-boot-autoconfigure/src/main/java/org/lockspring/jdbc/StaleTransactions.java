@@ -3,8 +3,10 @@ package org.lockspring.jdbc;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
@@ -91,49 +93,9 @@ final class StaleTransactions {
 		return () -> statements(session).orElseThrow().spansSchemas() && url.equals(session.url());
 	}
 
-	/** As {@link FenceTable#claimAndCheck}, which also fails for a marked blocker. */
-	boolean claimAndCheck(FenceTable table, FenceClaim claim, Claimant claimant) {
-		return current(table.session()).flatMap((transaction) -> transaction.mark(claim, claimant))
-			.map((mark) -> statements(table.session()).orElseThrow().claimAndCheck(table, mark))
-			.orElseGet(() -> table.claimAndCheck(claim));
-	}
-
-	/** Claim in the thread's transaction, and mark that. */
-	void claimInTransaction(FenceTable table, FenceClaim claim, boolean hasRead, Claimant claimant, Duration timeout) {
-		Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead);
-		Optional<MarkedTransaction> own = current(table.session());
-		own.flatMap((transaction) -> transaction.mark(claim, claimant))
-			.ifPresentOrElse((mark) -> succession(table, mark, claimant, own.orElseThrow()).claim(ordinary, timeout),
-					() -> ordinary.accept(table));
-	}
-
-	/** Claim in auto-commit mode. */
-	void claimAndCommit(FenceTable table, FenceClaim claim, Claimant claimant, Duration timeout) {
-		Consumer<FenceTable> ordinary = (used) -> used.claim(claim, true);
-		outsideOfTransaction(table, claim, claimant)
-			.ifPresentOrElse((succession) -> succession.claim(ordinary, timeout), () -> ordinary.accept(table));
-	}
-
-	/**
-	 * End what blocks a key whose earlier claim has timed out. Needs auto-commit.
-	 * @return whether another attempt may end what this one had to spare
-	 */
-	boolean endBlockage(FenceTable table, FenceClaim claim, Claimant claimant) {
-		return outsideOfTransaction(table, claim, claimant).map(Succession::endOlder)
-			.filter(Succession.Search.UNDECIDED::equals)
-			.isPresent();
-	}
-
-	/** A sender's token proves no lease, so any client could end a valid holder. */
-	private Optional<Succession> outsideOfTransaction(FenceTable table, FenceClaim claim, Claimant claimant) {
-		return statements(table.session())
-			.filter((statements) -> !claim.sent() && table.session().withConnection(Connection::getAutoCommit))
-			.map((statements) -> succession(table, Mark.blank(claim), claimant, null));
-	}
-
-	private Succession succession(FenceTable table, Mark mark, Claimant claimant, @Nullable MarkedTransaction own) {
-		return new Succession(table, statements(table.session()).orElseThrow(), mark, claimant, own, this.second,
-				this.rights);
+	/** Return the statements for the claims of one lease. */
+	ClaimStatements claimsOf(Claimant claimant) {
+		return new Terminating(claimant);
 	}
 
 	/** Return what to do about a blockage that no termination has ended. */
@@ -163,6 +125,67 @@ final class StaleTransactions {
 
 	void close() {
 		this.second.close();
+	}
+
+	private final class Terminating implements ClaimStatements {
+
+		private final Claimant claimant;
+
+		Terminating(Claimant claimant) {
+			this.claimant = claimant;
+		}
+
+		/** This also fails for a marked blocker. */
+		@Override
+		public boolean claimAndCheck(FenceTable table, FenceClaim claim) {
+			return current(table.session()).flatMap((transaction) -> transaction.mark(claim, this.claimant))
+				.map((mark) -> statements(table.session()).orElseThrow().claimAndCheck(table, mark))
+				.orElseGet(() -> table.claimAndCheck(claim));
+		}
+
+		@Override
+		public void claimInTransaction(FenceTable table, FenceClaim claim, boolean hasRead, Duration timeout) {
+			Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead);
+			Optional<MarkedTransaction> own = current(table.session());
+			own.flatMap((transaction) -> transaction.mark(claim, this.claimant))
+				.ifPresentOrElse((mark) -> succession(table, mark, own.orElseThrow()).claim(ordinary, timeout),
+						() -> ordinary.accept(table));
+		}
+
+		@Override
+		public void claimAndCommit(FenceTable table, FenceClaim claim, Duration timeout) {
+			Consumer<FenceTable> ordinary = (used) -> used.claim(claim, true);
+			outsideOfTransaction(table, claim).ifPresentOrElse((succession) -> succession.claim(ordinary, timeout),
+					() -> ordinary.accept(table));
+		}
+
+		/** Searches for as long as another attempt may end what the last had to spare. */
+		@Override
+		public Predicate<FenceTable> whenBlocked(FenceClaim claim) {
+			AtomicBoolean undecided = new AtomicBoolean(true);
+			return (table) -> {
+				if (!undecided.get()) {
+					return true;
+				}
+				undecided.set(outsideOfTransaction(table, claim).map(Succession::endOlder)
+					.filter(Succession.Search.UNDECIDED::equals)
+					.isPresent());
+				return table.isBlocked(claim);
+			};
+		}
+
+		/** A sender's token proves no lease, so any client could end a valid holder. */
+		private Optional<Succession> outsideOfTransaction(FenceTable table, FenceClaim claim) {
+			return statements(table.session())
+				.filter((statements) -> !claim.sent() && table.session().withConnection(Connection::getAutoCommit))
+				.map((statements) -> succession(table, Mark.blank(claim), null));
+		}
+
+		private Succession succession(FenceTable table, Mark mark, @Nullable MarkedTransaction own) {
+			return new Succession(table, statements(table.session()).orElseThrow(), mark, this.claimant, own,
+					StaleTransactions.this.second, StaleTransactions.this.rights);
+		}
+
 	}
 
 }
