@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps successors from ending a transaction while inner transactions of its thread rely
- * on its claim without a mark. Only that thread uses it.
+ * Keeps successors from ending a transaction while inner transactions of its thread
+ * borrow its claim without a mark. Only that thread uses it.
  */
 final class Exemption {
 

@@ -43,7 +43,7 @@ final class InnoDbMarks implements MarkStatements {
 			+ " ON DUPLICATE KEY UPDATE token = IF(resource = :resource, token, :token), "
 			+ "owner = IF(resource = :resource, owner, :mark), updated_at = IF(resource = :resource, updated_at, {time})";
 
-	private static final String RELY = INSERT + ROW
+	private static final String BORROW = INSERT + ROW
 			+ " ON DUPLICATE KEY UPDATE token = :token, owner = :mark, updated_at = {time}";
 
 	private static final String FIND = """
@@ -63,25 +63,25 @@ final class InnoDbMarks implements MarkStatements {
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
 		FenceTable brief = table.withTimeout(GRACE);
 		return completes(table.session(),
-				() -> claim.accept(mark.shown() ? brief.with(parameters(mark)).withInsert(CLAIM) : brief));
+				() -> claim.accept(mark.terminable() ? brief.with(parameters(mark)).withInsert(CLAIM) : brief));
 	}
 
 	@Override
-	public boolean rely(JdbcSession session, Mark mark) {
-		// A new row can wait for a gap lock of the transaction that it relies on. That
+	public boolean borrow(JdbcSession session, Mark mark) {
+		// A new row can wait for a gap lock of the transaction that it borrows from. That
 		// one then exempts itself, which is the last resort, and has to outwait a backup
-		Duration timeout = (mark.reliedOn() == mark.transaction()) ? this.claimTimeout : GRACE;
-		return completes(session, () -> session.withTimeout(timeout).update(RELY, parameters(mark)));
+		Duration timeout = (mark.lender() == mark.transaction()) ? this.claimTimeout : GRACE;
+		return completes(session, () -> session.withTimeout(timeout).update(BORROW, parameters(mark)));
 	}
 
 	@Override
 	public boolean exempt(JdbcSession session, Mark mark) {
-		return rely(session, mark);
+		return borrow(session, mark);
 	}
 
 	@Override
 	public void liftExemption(JdbcSession session, Mark mark) {
-		session.update(RELY, parameters(new Mark(mark.claim(), false, mark.transaction(), Mark.NONE, mark.slot())));
+		session.update(BORROW, parameters(new Mark(mark.claim(), false, mark.transaction(), Mark.NONE, mark.slot())));
 	}
 
 	private static boolean completes(JdbcSession session, Runnable statements) {
@@ -144,7 +144,7 @@ final class InnoDbMarks implements MarkStatements {
 			}
 			List<OpenMark> marks = find(session, "% " + older.transaction() + "%");
 			if (marks.stream().noneMatch((mark) -> mark.of().equals(older))
-					|| marks.stream().anyMatch((mark) -> mark.reliedOn() == older.transaction())) {
+					|| marks.stream().anyMatch((mark) -> mark.lender() == older.transaction())) {
 				return false;
 			}
 			session.query(KILL, gate);
@@ -195,7 +195,7 @@ final class InnoDbMarks implements MarkStatements {
 		FenceClaim claim = mark.claim();
 		return Map.of("prefix", PREFIX, "slot", ":" + mark.slot(), "token", claim.token().value(), "namespace",
 				claim.namespace(), "mark",
-				(mark.shown() ? Mark.digest(claim) : "-") + " " + mark.transaction() + " " + mark.reliedOn());
+				(mark.terminable() ? Mark.digest(claim) : "-") + " " + mark.transaction() + " " + mark.lender());
 	}
 
 	private static Map<String, ?> gate(int transaction, long session) {
@@ -206,7 +206,7 @@ final class InnoDbMarks implements MarkStatements {
 		return result.get(0).text(0).equals("1");
 	}
 
-	private record OpenMark(Older of, int reliedOn) {
+	private record OpenMark(Older of, int lender) {
 
 		private static final Pattern FORMAT = Pattern.compile(PREFIX + "(\\d{1,18}):\\d+ \\S+ (\\d{1,9}) (\\d{1,9})");
 

@@ -7,12 +7,13 @@ import org.lockspring.sql.FenceClaim;
  * What an open transaction shows to other sessions about one of its locks.
  *
  * @param claim names the key, and the token to show
- * @param shown whether to show them, which allows newer holders to end the transaction
+ * @param terminable whether to show them, which allows newer holders to end the
+ * transaction
  * @param transaction the transaction's random id
- * @param reliedOn the id of the transaction whose claim it relies on, or {@link #NONE}
+ * @param lender the id of the transaction whose claim it borrows, or {@link #NONE}
  * @param slot tells the marks of one transaction apart
  */
-record Mark(FenceClaim claim, boolean shown, int transaction, int reliedOn, int slot) {
+record Mark(FenceClaim claim, boolean terminable, int transaction, int lender, int slot) {
 
 	/** The id of no transaction. */
 	static final int NONE = 0;

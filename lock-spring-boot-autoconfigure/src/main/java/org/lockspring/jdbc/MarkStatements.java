@@ -12,8 +12,8 @@ import org.lockspring.sql.FenceClaim;
  * transactions. A mark lasts as long as the claim that has set it.
  * <p>
  * Each transaction has a <em>gate</em>. A successor keeps it closed from its look at the
- * marks until the termination, so that nobody begins to rely on the transaction between
- * the two.
+ * marks until the termination, so that nobody begins to borrow from the transaction
+ * between the two.
  */
 interface MarkStatements {
 
@@ -33,11 +33,13 @@ interface MarkStatements {
 		return false;
 	}
 
-	/** Set the mark of a transaction that relies on another one, if that is possible. */
-	boolean rely(JdbcSession session, Mark mark);
+	/**
+	 * Set the mark of a transaction that borrows from another one, if that is possible.
+	 */
+	boolean borrow(JdbcSession session, Mark mark);
 
 	/**
-	 * As {@link #rely}, for a transaction that relies on itself. It must call
+	 * As {@link #borrow}, for a transaction that borrows from itself. It must call
 	 * {@link #liftExemption} before it ends, and before it calls this method again.
 	 */
 	boolean exempt(JdbcSession session, Mark mark);
@@ -54,7 +56,7 @@ interface MarkStatements {
 	/** Return whether one statement both checks a mark and ends its connection. */
 	boolean terminatesAtOnce();
 
-	/** Return whether all connections with one URL see who relies on a transaction. */
+	/** Return whether all connections with one URL see who borrows from a transaction. */
 	boolean spansSchemas();
 
 	/** Return whether the next two methods also work in an open transaction. */

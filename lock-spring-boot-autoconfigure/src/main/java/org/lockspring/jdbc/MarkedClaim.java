@@ -37,7 +37,7 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	@Override
 	public boolean markBorrower(Claimant claimant) {
 		return this.current.get()
-			.map((relying) -> send(() -> relying.relyOn(this.transaction, this.claim, claimant, this.session)))
+			.map((borrower) -> send(() -> borrower.borrowFrom(this.transaction, this.claim, claimant, this.session)))
 			.orElse(false);
 	}
 

@@ -65,7 +65,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	private final Connection physical;
 
 	/** The leases whose successors may end the transaction. */
-	private final Map<FenceClaim, Claimant> shown = new ConcurrentHashMap<>(2);
+	private final Map<FenceClaim, Claimant> terminableFor = new ConcurrentHashMap<>(2);
 
 	private final List<Mark> marks = new ArrayList<>(2);
 
@@ -85,34 +85,35 @@ final class MarkedTransaction implements TerminableTransaction {
 		if (this.spared && !claim.sent()) {
 			return Optional.of(Mark.blank(claim));
 		}
-		return shows(claim, claimant) ? Optional.of(slot(claim, true, Mark.NONE)) : Optional.empty();
+		return makeTerminable(claim, claimant) ? Optional.of(slot(claim, true, Mark.NONE)) : Optional.empty();
 	}
 
-	/** Mark this transaction as relying on the claim of another one, if possible. */
-	boolean relyOn(MarkedTransaction other, FenceClaim claim, Claimant claimant, JdbcSession session) {
-		return this.statements.rely(session, slot(claim, shows(claim, claimant), other.id));
+	/** Mark this transaction as a borrower of another one's claim, if possible. */
+	boolean borrowFrom(MarkedTransaction other, FenceClaim claim, Claimant claimant, JdbcSession session) {
+		return this.statements.borrow(session, slot(claim, makeTerminable(claim, claimant), other.id));
 	}
 
-	/** Return whether a transaction is this one, or one that it relies on. */
+	/** Return whether a transaction is this one, or one that it borrows from. */
 	boolean needs(int transaction) {
-		return transaction == this.id || this.marks.stream().anyMatch((mark) -> mark.reliedOn() == transaction);
+		return transaction == this.id || this.marks.stream().anyMatch((mark) -> mark.lender() == transaction);
 	}
 
 	/** Nobody can tell whether a sender still holds its lock. */
-	private boolean shows(FenceClaim claim, Claimant claimant) {
-		if (!this.spared && !claim.sent() && this.shown.size() < MAX_KEYS && !this.rights.releasesEarly()) {
-			this.shown.putIfAbsent(claim, claimant);
+	private boolean makeTerminable(FenceClaim claim, Claimant claimant) {
+		if (!this.spared && !claim.sent() && this.terminableFor.size() < MAX_KEYS && !this.rights.releasesEarly()) {
+			this.terminableFor.putIfAbsent(claim, claimant);
 		}
-		return this.shown.containsKey(claim);
+		return this.terminableFor.containsKey(claim);
 	}
 
-	private Mark slot(FenceClaim claim, boolean shows, int reliedOn) {
+	private Mark slot(FenceClaim claim, boolean terminable, int lender) {
 		for (Mark mark : this.marks) {
-			if (mark.reliedOn() == reliedOn && mark.shown() == shows && (!shows || mark.claim().equals(claim))) {
+			if (mark.lender() == lender && mark.terminable() == terminable
+					&& (!terminable || mark.claim().equals(claim))) {
 				return mark;
 			}
 		}
-		Mark mark = new Mark(claim, shows, this.id, reliedOn, EXEMPTION_SLOT + 1 + this.marks.size());
+		Mark mark = new Mark(claim, terminable, this.id, lender, EXEMPTION_SLOT + 1 + this.marks.size());
 		this.marks.add(mark);
 		return mark;
 	}
@@ -123,27 +124,27 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	/**
-	 * Let the transaction rely on itself, so that no successor ends it until the calling
-	 * transaction is over. If that belongs to another thread, nothing tells when it has
-	 * returned its connection, so the exemption is permanent.
+	 * Let the transaction borrow from itself, so that no successor ends it until the
+	 * calling transaction is over. If that belongs to another thread, nothing tells when
+	 * it has returned its connection, so the exemption is permanent.
 	 * @return {@code false} if it is too late for that
 	 */
 	boolean exempt(FenceClaim claim) {
 		return call(this.physical,
 				(session) -> TerminationState.endOfInner(this)
 					.map((over) -> exemption(claim).lastUntil(over, session))
-					.orElseGet(() -> this.statements.rely(session, selfReliance(claim, PERMANENT_EXEMPTION_SLOT)))
+					.orElseGet(() -> this.statements.borrow(session, exemptionMark(claim, PERMANENT_EXEMPTION_SLOT)))
 						&& passGate(session));
 	}
 
 	private Exemption exemption(FenceClaim claim) {
 		if (this.exemption == null) {
-			this.exemption = new Exemption(this.statements, selfReliance(claim, EXEMPTION_SLOT));
+			this.exemption = new Exemption(this.statements, exemptionMark(claim, EXEMPTION_SLOT));
 		}
 		return this.exemption;
 	}
 
-	private Mark selfReliance(FenceClaim claim, int slot) {
+	private Mark exemptionMark(FenceClaim claim, int slot) {
 		return new Mark(claim, false, this.id, this.id, slot);
 	}
 
@@ -163,13 +164,13 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	boolean hasNoSuccessor() {
-		return this.shown.values().stream().allMatch(Claimant::isConfirmed);
+		return this.terminableFor.values().stream().allMatch(Claimant::isConfirmed);
 	}
 
 	@Override
 	public Optional<Claimant> findLoss(boolean failed) {
 		return isConnected(failed) ? Optional.empty()
-				: this.shown.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst();
+				: this.terminableFor.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst();
 	}
 
 	/** Return what the driver knows of the connection, or finds out if asked to. */
@@ -199,7 +200,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	@Override
 	public void beforeConnectionReturns() {
 		try {
-			if (this.grace.hasPassed() && !this.shown.isEmpty() && !this.pooled.isClosed()
+			if (this.grace.hasPassed() && !this.terminableFor.isEmpty() && !this.pooled.isClosed()
 					&& !call(this.pooled, this::passGate)) {
 				// A successor has stalled between its check and the termination
 				this.physical.close();

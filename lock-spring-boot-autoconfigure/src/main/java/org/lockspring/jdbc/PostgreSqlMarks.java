@@ -16,7 +16,7 @@ import org.lockspring.sql.SqlRow;
  * <p>
  * An exclusive lock stands for the row, so that a successor learns of the blockage
  * without a timeout, which would abort its transaction. Shared locks show the halves of
- * the token, and the transaction's id. Those who rely on a transaction share the lock of
+ * the token, and the transaction's id. The borrowers of a transaction share the lock of
  * its gate.
  */
 final class PostgreSqlMarks implements MarkStatements {
@@ -30,7 +30,7 @@ final class PostgreSqlMarks implements MarkStatements {
 	private static final String TABLE = "CAST(CAST(CAST('lock_fence' AS REGCLASS) AS OID) AS INT)";
 
 	private static final String SHOW = """
-			CASE WHEN :shown = 0 THEN TRUE ELSE pg_try_advisory_xact_lock_shared(int4xor(:high, %1$s), :upper)
+			CASE WHEN :terminable = 0 THEN TRUE ELSE pg_try_advisory_xact_lock_shared(int4xor(:high, %1$s), :upper)
 				AND pg_try_advisory_xact_lock_shared(int4xor(:low, %1$s), :lower)
 				AND pg_try_advisory_xact_lock_shared(%2$s, :id) END""".formatted(TABLE, ID);
 
@@ -47,7 +47,7 @@ final class PostgreSqlMarks implements MarkStatements {
 	private static final String CLAIM_AND_CHECK = CLAIM + " AND (NOT ({may_scan}) OR NOT EXISTS "
 			+ "(SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token))";
 
-	private static final String RELY = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s"
+	private static final String BORROW = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s"
 		.formatted(GATE, SHOW);
 
 	// Only a lock of the session can be released before its transaction ends
@@ -101,8 +101,8 @@ final class PostgreSqlMarks implements MarkStatements {
 	}
 
 	@Override
-	public boolean rely(JdbcSession session, Mark mark) {
-		return !session.query(RELY, parameters(mark)).isEmpty();
+	public boolean borrow(JdbcSession session, Mark mark) {
+		return !session.query(BORROW, parameters(mark)).isEmpty();
 	}
 
 	@Override
@@ -174,9 +174,8 @@ final class PostgreSqlMarks implements MarkStatements {
 		String key = Mark.digest(mark.claim());
 		long token = mark.claim().token().value();
 		return Map.of("row", HexFormat.fromHexDigitsToLong(key, 0, 16), "high", HexFormat.fromHexDigits(key, 16, 24),
-				"low", HexFormat.fromHexDigits(key, 24, 32), "shown", mark.shown() ? 1 : 0, "upper",
-				(int) (token >>> Integer.SIZE), "lower", (int) token, "id", mark.transaction(), "other",
-				mark.reliedOn());
+				"low", HexFormat.fromHexDigits(key, 24, 32), "terminable", mark.terminable() ? 1 : 0, "upper",
+				(int) (token >>> Integer.SIZE), "lower", (int) token, "id", mark.transaction(), "other", mark.lender());
 	}
 
 }

@@ -29,7 +29,7 @@ import org.springframework.dao.DataAccessException;
  * Ends the transactions of older holders that block a valid one.
  * <p>
  * A transaction is ended only if its own {@link Mark} shows an older token of the key,
- * and no open transaction relies on it. Who waits for whom would not be enough: that
+ * and no open transaction borrows its claim. Who waits for whom would not be enough: that
  * tells neither a holder from a migration, nor whether an inner transaction is about to
  * commit.
  */
@@ -76,7 +76,7 @@ final class StaleTransactions {
 			.map(MarkedTransaction.class::cast);
 	}
 
-	/** Let other transactions rely on a claim of the thread's transaction. */
+	/** Let other transactions borrow a claim of the thread's transaction. */
 	OpenClaim terminable(OpenClaim open, FenceClaim claim, JdbcSession session) {
 		return current(session)
 			.<OpenClaim>map((transaction) -> new MarkedClaim(open, claim, transaction, session, () -> current(session),

@@ -10,7 +10,7 @@ import org.lockspring.internal.transaction.OpenClaim;
 public interface TerminableClaim extends OpenClaim {
 
 	/**
-	 * Mark the thread's transaction as relying on this claim. Successors then end this
+	 * Mark the thread's transaction as a borrower of this claim. Successors then end this
 	 * claim's transaction only after the marked one.
 	 * @return {@code false} if the mark could not be set
 	 */

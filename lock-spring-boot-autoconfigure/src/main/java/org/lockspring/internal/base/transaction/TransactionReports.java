@@ -29,7 +29,7 @@ public final class TransactionReports {
 	}
 
 	/**
-	 * Describe a commit that relies on the claim of a transaction with a snapshot. Not
+	 * Describe a commit that borrows the claim of a transaction with a snapshot. Not
 	 * certain, because an audit log is harmless.
 	 */
 	public static Report innerCommit(LockLease lease, List<String> names) {

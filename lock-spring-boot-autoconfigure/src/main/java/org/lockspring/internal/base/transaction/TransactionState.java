@@ -269,14 +269,14 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/**
 	 * Count the commit of the current transaction for a lock, even if the lock's critical
 	 * section has ended by then.
-	 * @param whole whether the critical section consists of this transaction, and a guard
-	 * checks the fencing token in it
+	 * @param fenced whether the critical section consists of this transaction, and a
+	 * guard checks the fencing token in it
 	 */
-	public static void writesUnder(TrackedLease lease, boolean whole) {
+	public static void writesUnder(TrackedLease lease, boolean fenced) {
 		current()
 			.or(() -> TransactionCallbacks.current()
 				.map((callbacks) -> callbacks.state(TransactionState.class, () -> new TransactionState(null))))
-			.ifPresent((state) -> state.writers.add(new Writer(lease, whole)));
+			.ifPresent((state) -> state.writers.add(new Writer(lease, fenced)));
 	}
 
 	/**
@@ -333,7 +333,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 				: this.terminable.actualOutcome(reported, this.phase == Phase.COMMITTING);
 		this.phase = Phase.COMPLETED;
 		if (outcome != STATUS_ROLLED_BACK) {
-			this.writers.forEach((writer) -> writer.lease().committed(outcome == STATUS_COMMITTED && writer.whole()));
+			this.writers.forEach((writer) -> writer.lease().committed(outcome == STATUS_COMMITTED && writer.fenced()));
 		}
 		this.writers.clear();
 		if (this.callbackFailure != null && new RetryableLockFailures().test(this.callbackFailure)) {
@@ -351,7 +351,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	}
 
-	private record Writer(TrackedLease lease, boolean whole) {
+	private record Writer(TrackedLease lease, boolean fenced) {
 	}
 
 }
