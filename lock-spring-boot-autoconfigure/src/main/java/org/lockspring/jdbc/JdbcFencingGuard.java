@@ -290,8 +290,11 @@ public final class JdbcFencingGuard
 
 			@Override
 			public void run() {
-				JdbcFencingGuard.this.claims.claimOn(new BorrowedConnection(OpenTransaction.unwrap(connection)),
-						begin(resource, token));
+				ConnectionLocks.with(connection, () -> {
+					JdbcFencingGuard.this.claims.claimOn(new BorrowedConnection(OpenTransaction.unwrap(connection)),
+							begin(resource, token));
+					return true;
+				});
 			}
 
 			@Override

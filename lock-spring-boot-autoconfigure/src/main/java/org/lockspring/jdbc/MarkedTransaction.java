@@ -130,11 +130,11 @@ final class MarkedTransaction implements TerminableTransaction {
 	 * @return {@code false} if it is too late for that
 	 */
 	boolean exempt(FenceClaim claim) {
-		return call(this.physical,
-				(session) -> TerminationState.endOfInner(this)
+		return ConnectionLocks.with(this.pooled,
+				() -> call(this.physical, (session) -> TerminationState.endOfInner(this)
 					.map((over) -> exemption(claim).lastUntil(over, session))
 					.orElseGet(() -> this.statements.borrow(session, exemptionMark(claim, PERMANENT_EXEMPTION_SLOT)))
-						&& passGate(session));
+						&& passGate(session)));
 	}
 
 	private Exemption exemption(FenceClaim claim) {

@@ -46,6 +46,10 @@ final class OpenTransaction {
 			return false;
 		}
 		Connection connection = connection(dataSource);
+		return ConnectionLocks.with(connection, () -> canWrite(connection));
+	}
+
+	private static boolean canWrite(Connection connection) {
 		try {
 			// In auto-commit mode, the transaction belongs to another data source
 			return !connection.getAutoCommit() && !connection.isReadOnly();
