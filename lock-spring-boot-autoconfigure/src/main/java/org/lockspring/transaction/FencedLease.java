@@ -163,6 +163,8 @@ final class FencedLease implements TransactionSynchronization {
 			throw new LockLostException("Lock %s was lost or closed before the transaction committed; it is rolled back"
 				.formatted(LockRequest.describe(this.lease.key())));
 		}
+		// Spring reads this flag after the callbacks, but before it calls its listeners
+		boolean springReportsRollback = this.occasion == Occasion.INSIDE || isRollbackOnly();
 		try {
 			this.claims.forEach(Claim::secure);
 		}
@@ -172,11 +174,14 @@ final class FencedLease implements TransactionSynchronization {
 		catch (RuntimeException ex) {
 			// JPA rolls back in its commit. PostgreSQL may refuse all statements until
 			// then
-			if (ex instanceof LockException
-					|| TransactionState.status().filter(TransactionStatus::isRollbackOnly).isEmpty()) {
+			if (ex instanceof LockException || !(springReportsRollback && isRollbackOnly())) {
 				throw ex;
 			}
 		}
+	}
+
+	private static boolean isRollbackOnly() {
+		return TransactionState.status().filter(TransactionStatus::isRollbackOnly).isPresent();
 	}
 
 	/**

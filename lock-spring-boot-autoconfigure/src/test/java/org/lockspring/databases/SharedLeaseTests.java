@@ -2,28 +2,37 @@ package org.lockspring.databases;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.dao.PessimisticLockingFailureException;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** Threads run transactions under the leases of one call, with takeovers and without. */
 @Tag("slow")
@@ -37,6 +46,28 @@ class SharedLeaseTests {
 			super(Engine.POSTGRESQL);
 		}
 
+		/** A row of docs/limits.md, and its remedy. */
+		@Test
+		void auditOfAnErrorInsideASavepointCommitsOnlyAfterTheRollbackToIt() {
+			Instance instance = closeAtTheEnd(
+					new Instance(Instance.pool(this.database, 2), "jdbc", "lock.fencing.claim-timeout=1s"));
+			TransactionTemplate savepoint = new TransactionTemplate(instance.get(PlatformTransactionManager.class));
+			savepoint.setPropagationBehavior(TransactionTemplate.PROPAGATION_NESTED);
+			Runnable audit = () -> instance.methods().inNewTransaction(() -> instance.add(2, 1));
+			Runnable failing = () -> instance.jdbc().update("INSERT INTO account VALUES (1, 0)");
+			instance.methods().now(newKey(), () -> {
+				assertThatExceptionOfType(DuplicateKeyException.class)
+					.isThrownBy(() -> savepoint.executeWithoutResult((status) -> failing.run()));
+				audit.run();
+			});
+			instance.methods().now(newKey(), () -> savepoint.executeWithoutResult((status) -> {
+				assertThatExceptionOfType(DuplicateKeyException.class).isThrownBy(failing::run);
+				assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(audit::run);
+				status.setRollbackOnly();
+			}));
+			assertThat(instance.balance(2)).isOne();
+		}
+
 	}
 
 	@Nested
@@ -45,6 +76,63 @@ class SharedLeaseTests {
 
 		MySql() {
 			super(Engine.MYSQL);
+		}
+
+		/** Connector/J would give one thread the other one's response. */
+		@Test
+		void borrowerSendsNothingWhileTheOwnerAsksWhetherItsConnectionIsReadOnly() {
+			ThreadLocal<Runnable> pauses = new ThreadLocal<>();
+			AtomicReference<Object> asked = new AtomicReference<>();
+			List<Object> overlapping = new CopyOnWriteArrayList<>();
+			Instance instance = closeAtTheEnd(new Instance(Disguise.pool(this.database, (call) -> {
+				String method = call.getMethod().getName();
+				if (method.equals("isReadOnly") && pauses.get() != null) {
+					asked.set(call.getThis());
+					pauses.get().run();
+					pauses.remove();
+					asked.set(null);
+				}
+				if (method.equals("prepareStatement") && call.getThis().equals(asked.get())) {
+					overlapping.add(call.getArguments()[0]);
+				}
+				return call.proceed();
+			}), "jdbc"));
+			try (LockLease lease = acquire(instance)) {
+				Holder owner = this.callers.hold((pause) -> inTransaction(instance, List.of(lease), () -> {
+					pauses.set(pause);
+					acquire(instance).close();
+				}));
+				this.callers.complete(() -> inTransaction(instance, List.of(lease), () -> instance.add(1, 1)));
+				owner.commit();
+			}
+			assertThat(overlapping).isEmpty();
+			assertThat(instance.balance(1)).isOne();
+		}
+
+		@Test
+		void deadlockOfAClaimAtTheCommitReachesTheCaller() {
+			Instance instance = instance(false);
+			try (LockLease lease = acquire(instance)) {
+				Holder owner = this.callers.hold((pause) -> inTransaction(instance, List.of(lease), pause));
+				Holder borrower = this.callers.hold((pause) -> inTransaction(instance, List.of(lease), () -> {
+					instance.add(1, 10);
+					pause.run();
+				}));
+				owner.commit();
+				// InnoDB rolls back the transaction that has changed fewer rows
+				Holder rival = this.callers.hold((pause) -> instance.inTransaction(() -> {
+					IntStream.rangeClosed(2, 5).forEach((account) -> instance.add(account, 1));
+					instance.jdbc()
+						.queryForList("SELECT 1 FROM lock_fence WHERE resource = ? FOR UPDATE", lease.name());
+					pause.run();
+					instance.add(1, 1);
+				}));
+				rival.succeeds().complete(true);
+				awaitBlockedUpdate();
+				borrower.resumeAndFailWith(PessimisticLockingFailureException.class);
+				rival.commit();
+			}
+			assertThat(instance.balance(1)).isOne();
 		}
 
 	}
@@ -131,7 +219,7 @@ class SharedLeaseTests {
 				}));
 				// The owner's connection is busy while it waits for the borrower's row
 				owner.succeeds().complete(true);
-				Callers.soon().until(() -> this.observer.queryForObject(waitingUpdates(), Integer.class) > 0);
+				awaitBlockedUpdate();
 				borrower.commit();
 				owner.commit();
 				assertThat(instance.get(LockTemplate.class).findHolder(lease.key()).orElseThrow().remaining())
@@ -140,8 +228,9 @@ class SharedLeaseTests {
 			assertThat(instance.balance(1)).isEqualTo(11);
 		}
 
-		private String waitingUpdates() {
-			return this.engine.countWaitingSessions().replace("lock_entry", "UPDATE account");
+		void awaitBlockedUpdate() {
+			String count = this.engine.countWaitingSessions().replace("lock_entry", "UPDATE account");
+			Callers.soon().until(() -> this.observer.queryForObject(count, Integer.class) > 0);
 		}
 
 		LockLease acquire(Instance instance) {
