@@ -1,6 +1,7 @@
 package org.lockspring.transaction;
 
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -13,6 +14,8 @@ import org.lockspring.internal.base.transaction.CheckingGuard;
 import org.lockspring.internal.base.transaction.TerminableClaim;
 import org.lockspring.internal.transaction.OpenClaim;
 
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+
 /**
  * The claim of one transaction at one guard. It belongs to the transaction's thread, and
  * other transactions see only its {@link SharedClaim}.
@@ -22,10 +25,13 @@ import org.lockspring.internal.transaction.OpenClaim;
  * waiting for the second. So it is a <em>borrower</em>, with a {@link Loan}. If it finds
  * no claim to borrow at its commit, it becomes an owner then.
  * <p>
- * {@link #secure} shows the checks before a commit in their order, and the
+ * {@link #runChecks} shows the checks before a commit in their order, and the
  * {@link ClaimPlan} which of them run.
  */
 final class Claim {
+
+	/** Repeats a claim on the connection of another thread, which may be busy. */
+	static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final Key key;
 
@@ -48,6 +54,9 @@ final class Claim {
 	/** Whether the claim's request has looked for the inner commits of newer holders. */
 	private boolean lookedUp;
 
+	/** Whether the loan has passed all checks. */
+	private boolean loanSecured;
+
 	Claim(Key key, ConcurrentMap<Key, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant) {
 		this.key = key;
 		this.openClaims = openClaims;
@@ -61,8 +70,9 @@ final class Claim {
 	 * Claim in the current transaction, or borrow the claim of another one.
 	 * <p>
 	 * Once a transaction has borrowed from another thread, it is a borrower for its later
-	 * keys too, and claims them only at its commit. If it owned one, that thread could be
-	 * waiting for its row at the commit, while it waits for that thread's.
+	 * keys too, and claims them only at its commit if its plan allows that. If it owned
+	 * one, that thread could be waiting for its row at the commit, while it waits for
+	 * that thread's.
 	 * @param role the transaction's role after its earlier keys
 	 * @return its role for the later keys
 	 */
@@ -94,15 +104,26 @@ final class Claim {
 
 	/** Claim again, before the next critical section of the transaction reads data. */
 	void makeAgain() {
-		if (this.role == Role.OWNER) {
+		if (isOwner()) {
 			send(() -> claim(true));
 		}
 	}
 
+	boolean isOwner() {
+		return this.role == Role.OWNER;
+	}
+
 	/** Ensure right before the commit that a claim is in force until {@link #end}. */
 	void secure() {
+		if (!this.loanSecured) {
+			runChecks();
+			this.loanSecured = this.loan != null;
+		}
+	}
+
+	private void runChecks() {
 		// 1. The transaction has the guard's row, or has secured its loan
-		if (this.role == Role.OWNER) {
+		if (isOwner()) {
 			// First, because a borrower's repetition may still find the connection lost
 			close();
 			if (this.plan.repeatsClaim()) {
@@ -213,7 +234,7 @@ final class Claim {
 	 * @param continues whether the critical section goes on after the transaction
 	 */
 	void restore(boolean continues) {
-		if (this.role == Role.OWNER && !this.own.wasRefused() && (hasInnerCommit() || continues)) {
+		if (isOwner() && !this.own.wasRefused() && (hasInnerCommit() || continues)) {
 			this.key.guard().claimAfterRollback(this.key.resource(), this.key.token());
 		}
 	}

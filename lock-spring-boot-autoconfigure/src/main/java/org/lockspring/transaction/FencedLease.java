@@ -35,9 +35,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * them: a rollback to a savepoint, an error after which PostgreSQL releases all row
  * locks, or a deadlock for which MySQL and MariaDB roll back the whole transaction.
  * <p>
- * A commit calls {@link #beforeCommit}, {@link #beforeCompletion} and, through the
- * listener {@link TransactionFence}, {@link #checkCommit}. So a transaction has closed
- * the claims that it owns before it secures those that it borrows.
+ * A commit calls {@link #beforeCommit} and {@link #beforeCompletion} for all leases, and
+ * then {@link #checkCommit} through the listener {@link TransactionFence}. So a
+ * transaction usually closes the claims that it owns before it secures its loans. A lease
+ * that has joined inside the transaction has no listener, and checks in the first step.
  */
 final class FencedLease implements TransactionSynchronization {
 
@@ -55,6 +56,14 @@ final class FencedLease implements TransactionSynchronization {
 
 	/** The transaction's role, which each claim passes on to the next. */
 	private Claim.Role role;
+
+	/** Whether a claim could not be deferred, although the transaction is a borrower. */
+	private boolean ownsAsBorrower;
+
+	/** Whether the transaction has such a claim, of this lease or another one. */
+	private boolean securesLoansEarly;
+
+	private boolean committing;
 
 	private @Nullable RuntimeException refusal;
 
@@ -105,6 +114,19 @@ final class FencedLease implements TransactionSynchronization {
 	void claim(Claim claim) {
 		this.claims.add(claim);
 		this.role = claim.make(this.role);
+		this.ownsAsBorrower |= this.role == Claim.Role.BORROWER && claim.isOwner();
+	}
+
+	boolean ownsAsBorrower() {
+		return this.ownsAsBorrower;
+	}
+
+	/**
+	 * Secure the loans while the claims of later keys can still be borrowed. Otherwise,
+	 * the transaction could wait for a thread that waits for one of their rows.
+	 */
+	void secureLoansEarly() {
+		this.securesLoansEarly = true;
 	}
 
 	/** Add a check whose exception rolls the transaction back. */
@@ -207,6 +229,7 @@ final class FencedLease implements TransactionSynchronization {
 	@Override
 	public void beforeCommit(boolean readOnly) {
 		this.addedCheck.run();
+		this.committing = true;
 		if (this.refusal == null && this.claims.stream().anyMatch(Claim::crossesThreads)) {
 			// These transactions wait for each other's commits, so a commit must not wait
 			// for a row
@@ -221,6 +244,9 @@ final class FencedLease implements TransactionSynchronization {
 	@Override
 	public void beforeCompletion() {
 		for (Claim claim : this.claims) {
+			if (this.securesLoansEarly && this.committing && !claim.isOwner()) {
+				secureEarly(claim);
+			}
 			claim.close();
 			if (claim.hasInnerCommit()) {
 				Report report = TransactionReports.innerCommit(this.lease, TransactionReports.names(this.lease));
@@ -229,6 +255,20 @@ final class FencedLease implements TransactionSynchronization {
 						.report((this.occasion == Occasion.INSIDE) ? this.advice.explain(report, this.lease) : report);
 				}
 			}
+		}
+	}
+
+	/**
+	 * Spring would only log an exception from here, so {@link #checkCommit} throws it.
+	 */
+	private void secureEarly(Claim claim) {
+		try {
+			if (!this.completed && this.refusal == null && this.lease.isValid() && !isRollbackOnly()) {
+				claim.secure();
+			}
+		}
+		catch (RuntimeException ex) {
+			refuse(ex);
 		}
 	}
 

@@ -3,7 +3,6 @@ package org.lockspring.transaction;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
@@ -11,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.base.thread.Timeouts;
-
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
@@ -30,8 +27,6 @@ class Loan {
 
 	/** After this time, that connection counts as busy. */
 	private static final Duration BUSY = Duration.ofMillis(50);
-
-	private static final Executor OTHER_THREADS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final SharedClaim lender;
 
@@ -88,7 +83,7 @@ class Loan {
 			return false;
 		}
 		CompletableFuture<Void> repeated = CompletableFuture.runAsync(repetition,
-				this.inner ? Runnable::run : OTHER_THREADS);
+				this.inner ? Runnable::run : Claim.REPETITIONS);
 		this.pinnedFor = this.inner ? null : repeated;
 		if (!Timeouts.await(repeated, BUSY) && confirmed.getAsBoolean()) {
 			// The connection may be waiting for a row of the borrower. The store confirms

@@ -1,10 +1,10 @@
 package org.lockspring.transaction;
 
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.core.ManagedLease;
@@ -26,8 +26,9 @@ import org.lockspring.fencing.StaleFencingTokenException;
  * <p>
  * A transaction takes its keys in the order of their names, and their guards in the order
  * of the beans. For each, it takes the guard's row or a pin, and then the turn of the
- * {@link InnerCommitRecord}. It keeps them until it ends. {@link #lock} comes last, and
- * is never held during a request.
+ * {@link InnerCommitRecord}. It keeps them until it ends. It never waits for one of them
+ * after it has closed the claim of a later key. This class itself takes no lock: its
+ * state is one immutable value, which is replaced atomically.
  */
 final class SharedClaim {
 
@@ -46,23 +47,26 @@ final class SharedClaim {
 
 	private final InnerCommitRecord innerCommit = new InnerCommitRecord();
 
-	/** Guards all fields below. */
-	private final ReentrantLock lock = new ReentrantLock();
+	private final AtomicReference<Value> value = new AtomicReference<>(new Value(State.CLAIMING, 0));
 
-	private final Condition changed = this.lock.newCondition();
+	/** Completes when the claim has left {@link State#CLAIMING}. */
+	private final CompletableFuture<Void> answered = new CompletableFuture<>();
 
-	private State state = State.CLAIMING;
+	/** Completes when it has no pin, and cannot get one any more. */
+	private final CompletableFuture<Void> unpinned = new CompletableFuture<>();
 
-	/** Repeats the claim on the owner's connection, and fails if it is not in force. */
-	private Runnable repetition = () -> {
+	/**
+	 * Repeats the claim on the owner's connection, and fails if it is not in force. The
+	 * owner writes it before the state changes.
+	 */
+	private volatile Runnable repetition = () -> {
 	};
 
-	private @Nullable StaleFencingTokenException refusal;
+	/** The owner writes it before the state changes. */
+	private volatile @Nullable StaleFencingTokenException refusal;
 
-	private int pins;
-
-	/** Whether a transaction of another thread has found the claim. */
-	private boolean crossesThreads;
+	/** Set by any transaction of another thread that finds the claim. */
+	private volatile boolean crossesThreads;
 
 	/** Create the claim of the thread's transaction, which others do not see yet. */
 	SharedClaim(Claim.Key key, ConcurrentMap<Claim.Key, SharedClaim> openClaims, ManagedLease lease, ClaimPlan plan) {
@@ -76,34 +80,27 @@ final class SharedClaim {
 	// The owner
 
 	void accept(Runnable repetition) {
-		update(() -> {
-			this.repetition = repetition;
-			this.state = (this.state == State.CLAIMING) ? State.HELD : this.state;
-		});
+		this.repetition = repetition;
+		move((state) -> (state == State.CLAIMING) ? State.HELD : state);
 	}
 
 	void refuse(StaleFencingTokenException refusal) {
-		update(() -> {
-			this.refusal = refusal;
-			this.state = (this.state != State.ENDED) ? State.REFUSED : this.state;
-		});
+		this.refusal = refusal;
+		move((state) -> (state != State.ENDED) ? State.REFUSED : state);
 	}
 
 	/** Lend the claim to no further thread, and wait for those that have pinned it. */
 	void close() {
-		update(() -> {
-			this.state = (this.state == State.HELD) ? State.CLOSING : this.state;
-			while (this.pins > 0) {
-				this.changed.awaitUninterruptibly();
-			}
-		});
+		if (move((state) -> (state == State.HELD) ? State.CLOSING : state).pins() > 0) {
+			this.unpinned.join();
+		}
 	}
 
 	// The owner or a borrower
 
 	/** Make room for another claim of the key. */
 	void end() {
-		update(() -> this.state = State.ENDED);
+		move((state) -> State.ENDED);
 		this.openClaims.remove(this.key, this);
 	}
 
@@ -115,51 +112,52 @@ final class SharedClaim {
 	 * @throws StaleFencingTokenException if the guard has refused the claim
 	 */
 	boolean isLendable() {
-		return locked(() -> {
-			boolean inner = isOfThisThread();
-			this.crossesThreads |= !inner;
-			while (this.state == State.CLAIMING && !inner) {
-				this.changed.awaitUninterruptibly();
-			}
-			return switch (this.state) {
-				case CLAIMING, HELD -> true;
-				// An inner transaction ends first, and could never get the row
-				case CLOSING -> inner;
-				case REFUSED -> throw Objects.requireNonNull(this.refusal);
-				case ENDED -> false;
-			};
-		});
+		if (!isOfThisThread()) {
+			this.crossesThreads = true;
+			this.answered.join();
+		}
+		return isLendableIn(state());
 	}
 
-	/** As {@link #isLendable}, and keep the owner's transaction open if it is. */
+	private boolean isLendableIn(State state) {
+		return switch (state) {
+			case HELD -> true;
+			// An inner transaction ends first, and could never get the row
+			case CLAIMING, CLOSING -> isOfThisThread();
+			case REFUSED -> throw Objects.requireNonNull(this.refusal);
+			case ENDED -> false;
+		};
+	}
+
+	/**
+	 * Keep the owner's transaction open until {@link #unpin}, if the claim is still
+	 * {@linkplain #isLendable lendable}. Only for another thread than the owner's.
+	 */
 	boolean pin() {
-		return locked(() -> {
-			boolean lendable = isLendable();
-			this.pins += lendable ? 1 : 0;
-			return lendable;
-		});
+		return isLendableIn(
+				this.value.updateAndGet((seen) -> (seen.state() == State.HELD) ? seen.addPins(1) : seen).state());
 	}
 
 	void unpin() {
-		update(() -> this.pins--);
+		change((seen) -> seen.addPins(-1));
 	}
 
 	// Anybody
 
 	State state() {
-		return locked(() -> this.state);
+		return this.value.get().state();
 	}
 
 	Runnable repetition() {
-		return locked(() -> this.repetition);
+		return this.repetition;
 	}
 
 	boolean wasRefused() {
-		return locked(() -> this.refusal != null);
+		return this.refusal != null;
 	}
 
 	boolean crossesThreads() {
-		return locked(() -> this.crossesThreads);
+		return this.crossesThreads;
 	}
 
 	boolean isOfThisThread() {
@@ -187,25 +185,28 @@ final class SharedClaim {
 		return this.innerCommit;
 	}
 
-	private void update(Runnable change) {
-		this.lock.lock();
-		try {
-			change.run();
-			this.changed.signalAll();
-		}
-		finally {
-			this.lock.unlock();
-		}
+	private Value move(UnaryOperator<State> transition) {
+		return change((seen) -> new Value(transition.apply(seen.state()), seen.pins()));
 	}
 
-	private <T> T locked(Supplier<T> query) {
-		this.lock.lock();
-		try {
-			return query.get();
+	/** Replace the state, and wake the threads that wait for the new one. */
+	private Value change(UnaryOperator<Value> change) {
+		Value changed = this.value.updateAndGet(change);
+		if (changed.state() != State.CLAIMING) {
+			this.answered.complete(null);
+			if (changed.state() != State.HELD && changed.pins() == 0) {
+				this.unpinned.complete(null);
+			}
 		}
-		finally {
-			this.lock.unlock();
+		return changed;
+	}
+
+	private record Value(State state, int pins) {
+
+		Value addPins(int change) {
+			return new Value(this.state, this.pins + change);
 		}
+
 	}
 
 	enum State {

@@ -390,6 +390,7 @@ public final class TransactionFence
 
 	private void fenceAtBegin(TransactionExecution transaction, List<ManagedLease> leases) {
 		Claim.Role role = Claim.Role.OWNER;
+		boolean mixed = false;
 		for (ManagedLease lease : leases) {
 			// The method may begin another transaction than its own, or none
 			boolean sole = SoleTransaction.declares(lease.request().transaction(), transactionName());
@@ -404,6 +405,10 @@ public final class TransactionFence
 			}
 			TransactionState.writesUnder(lease, outcome == Outcome.CLAIMED && sole && fenced.hasClaims());
 			role = fenced.role();
+			mixed |= fenced.ownsAsBorrower();
+		}
+		if (mixed) {
+			FencedLeases.in(transaction).forEach(FencedLease::secureLoansEarly);
 		}
 	}
 

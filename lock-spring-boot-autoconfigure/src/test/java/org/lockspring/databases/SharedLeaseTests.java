@@ -2,8 +2,8 @@ package org.lockspring.databases;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -128,7 +128,7 @@ class SharedLeaseTests {
 					instance.add(1, 1);
 				}));
 				rival.succeeds().complete(true);
-				awaitBlockedUpdate();
+				awaitBlocked("UPDATE account");
 				borrower.resumeAndFailWith(PessimisticLockingFailureException.class);
 				rival.commit();
 			}
@@ -161,28 +161,44 @@ class SharedLeaseTests {
 		@ParameterizedTest
 		@ValueSource(booleans = { false, true })
 		void transactionsThatFindDifferentKeysClaimedDoNotDeadlock(boolean takeovers) {
-			Instance instance = instance(takeovers);
+			commitWithDifferentKeysClaimed(instance(takeovers));
+		}
+
+		@Test
+		void neitherDoThoseThatHaveToClaimBeforeTheyRead() {
+			commitWithDifferentKeysClaimed(closeAtTheEnd(
+					new Instance(Instance.pool(this.database, 4), "jdbc", "lock.fencing.claim-on-acquire=false")));
+		}
+
+		private void commitWithDifferentKeysClaimed(Instance instance) {
 			try (LockLease a = acquire(instance); LockLease b = acquire(instance)) {
-				Phaser committing = new Phaser(2);
 				Holder earlier = this.callers.hold((pause) -> inTransaction(instance, List.of(a), pause));
-				Holder first = this.callers.hold(deposit(instance, List.of(a, b), 1, committing));
+				Holder first = this.callers.hold(deposit(instance, List.of(a, b), 1, () -> {
+				}));
 				earlier.commit();
-				Holder second = this.callers.hold(deposit(instance, List.of(a, b), 2, committing));
-				first.succeeds().complete(true);
-				second.commit();
+				CompletableFuture<Boolean> closed = new CompletableFuture<>();
+				Holder second = this.callers.hold(deposit(instance, List.of(a, b), 2, () -> {
+					closed.complete(true);
+					awaitBlocked("lock_fence");
+				}));
+				// The second has closed its claim of a, for whose row the first then
+				// waits
+				second.succeeds().complete(true);
+				closed.join();
 				first.commit();
+				second.commit();
 			}
 			assertThat(List.of(instance.balance(1), instance.balance(2))).containsOnly(1);
 		}
 
 		private static Consumer<Runnable> deposit(Instance instance, List<LockLease> leases, int account,
-				Phaser committing) {
+				Runnable beforeCompletion) {
 			return (pause) -> inTransaction(instance, leases, () -> {
 				instance.increment(account);
 				TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
 					@Override
 					public void beforeCompletion() {
-						committing.arriveAndAwaitAdvance();
+						beforeCompletion.run();
 					}
 				});
 				pause.run();
@@ -219,7 +235,7 @@ class SharedLeaseTests {
 				}));
 				// The owner's connection is busy while it waits for the borrower's row
 				owner.succeeds().complete(true);
-				awaitBlockedUpdate();
+				awaitBlocked("UPDATE account");
 				borrower.commit();
 				owner.commit();
 				assertThat(instance.get(LockTemplate.class).findHolder(lease.key()).orElseThrow().remaining())
@@ -228,8 +244,8 @@ class SharedLeaseTests {
 			assertThat(instance.balance(1)).isEqualTo(11);
 		}
 
-		void awaitBlockedUpdate() {
-			String count = this.engine.countWaitingSessions().replace("lock_entry", "UPDATE account");
+		void awaitBlocked(String statement) {
+			String count = this.engine.countWaitingSessions().replace("lock_entry", statement);
 			Callers.soon().until(() -> this.observer.queryForObject(count, Integer.class) > 0);
 		}
 
