@@ -37,7 +37,8 @@ import org.lockspring.internal.base.report.TerminationObserver;
  * lease is lost.
  * <p>
  * Only the line sends requests about the entry, which the next holder may continue.
- * {@link #extending} is the only lock, and is taken before that of the line.
+ * {@link #extending} is the only lock of this class, and is taken before that of the
+ * line.
  */
 final class HeldLease
 		implements ManagedLease, WatchedLease, OccupiedLease, UsedLease, TerminationObserver, LockLines.Holding {
@@ -230,6 +231,7 @@ final class HeldLease
 		if (isValid()) {
 			return;
 		}
+		// Without a reason from the store, the ttl has run out
 		this.loss.loseUnlessClosed((found != null) ? found : Ownership.HELD);
 		if (isClosed()) {
 			throw new IllegalStateException("The lease of lock " + description() + " was closed");

@@ -1,5 +1,6 @@
 package org.lockspring.core;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -26,12 +27,12 @@ final class LeaseState {
 	private final AtomicReference<Value> value = new AtomicReference<>(new Value(1, 0, null));
 
 	Phase phase() {
-		return this.value.get().phase();
+		return current().phase();
 	}
 
 	/** Return the first loss; {@code null} if there was none. */
 	@Nullable Loss loss() {
-		return this.value.get().loss();
+		return current().loss();
 	}
 
 	/** Add a holder, unless the lease is closed. */
@@ -61,7 +62,7 @@ final class LeaseState {
 	 */
 	boolean leaveUnless(BooleanSupplier kept) {
 		while (true) {
-			Value seen = this.value.get();
+			Value seen = current();
 			if (seen.holders() == 0 || (seen.holders() == 1 && kept.getAsBoolean())) {
 				return false;
 			}
@@ -78,7 +79,7 @@ final class LeaseState {
 	}
 
 	boolean hasTransactions() {
-		return this.value.get().transactions() > 0;
+		return current().transactions() > 0;
 	}
 
 	/** Record a loss, and return whether it is the first. */
@@ -89,6 +90,10 @@ final class LeaseState {
 	/** As {@link #lose}, for evidence that a concurrent close would explain as well. */
 	boolean loseUnlessClosed(Loss loss) {
 		return change((seen) -> seen.phase() == Phase.HELD, (seen) -> seen.withLoss(loss));
+	}
+
+	private Value current() {
+		return Objects.requireNonNull(this.value.get());
 	}
 
 	private boolean change(Predicate<Value> condition, UnaryOperator<Value> change) {

@@ -8,7 +8,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.base.transaction.CheckingGuard;
 import org.lockspring.internal.base.transaction.TerminableClaim;
@@ -31,11 +30,11 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
 final class Claim {
 
 	/** Repeats a claim on the connection of another thread, which may be busy. */
-	static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
+	private static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
-	private final Key key;
+	private final ClaimKey key;
 
-	private final ConcurrentMap<Key, SharedClaim> openClaims;
+	private final ConcurrentMap<ClaimKey, SharedClaim> openClaims;
 
 	private final ClaimPlan plan;
 
@@ -46,7 +45,8 @@ final class Claim {
 
 	private final SharedClaim own;
 
-	private Role role = Role.BORROWER;
+	/** Whether the transaction has sent this claim itself. */
+	private boolean owner;
 
 	/** {@code null} for an owner, and for a borrower that has deferred its claim. */
 	private @Nullable Loan loan;
@@ -57,7 +57,7 @@ final class Claim {
 	/** Whether the loan has passed all checks. */
 	private boolean loanSecured;
 
-	Claim(Key key, ConcurrentMap<Key, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant) {
+	Claim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant) {
 		this.key = key;
 		this.openClaims = openClaims;
 		this.plan = plan;
@@ -110,7 +110,7 @@ final class Claim {
 	}
 
 	boolean isOwner() {
-		return this.role == Role.OWNER;
+		return this.owner;
 	}
 
 	/** Ensure right before the commit that a claim is in force until {@link #end}. */
@@ -122,7 +122,7 @@ final class Claim {
 	}
 
 	private void runChecks() {
-		// 1. The transaction has the guard's row, or has secured its loan
+		// 1. Repeat the claim, or secure the loan, or else claim now
 		if (isOwner()) {
 			// First, because a borrower's repetition may still find the connection lost
 			close();
@@ -137,8 +137,8 @@ final class Claim {
 		if (this.loan != null && this.loan.lender().hasTransactionOf(this.own)) {
 			return; // only another resource commits now
 		}
-		// 2. The commit outlasts the owner's rollback, and overwrites no commit that has
-		// outlasted a newer holder's. Writing the record also compares it
+		// 2. Record the commit, so that older holders find it after the owner's rollback.
+		// That fails if a newer holder has left a record. Otherwise, look for one
 		if (this.loan != null && this.loan.beginRecord()) {
 			this.key.guard().recordCommit(this.key.resource(), this.key.token());
 		}
@@ -169,12 +169,12 @@ final class Claim {
 
 	private Loan loanOf(SharedClaim other) {
 		// No successor can end one part of a transaction
-		return other.hasTransactionOf(this.own) ? new Loan(other) : loanOf(other, this.claimant);
+		return other.hasTransactionOf(this.own) ? new Loan(other, REPETITIONS) : loanOf(other, this.claimant);
 	}
 
 	private static Loan loanOf(SharedClaim other, LeaseClaimant borrower) {
 		return (other.repetition() instanceof TerminableClaim terminable)
-				? new TerminableLoan(other, terminable, borrower) : new Loan(other);
+				? new TerminableLoan(other, REPETITIONS, terminable, borrower) : new Loan(other, REPETITIONS);
 	}
 
 	/** Return whether an open claim protects writes that belong to no transaction. */
@@ -195,7 +195,7 @@ final class Claim {
 
 	/** Send a claim as its owner, and pass the guard's answer on to borrowers. */
 	private void send(Supplier<Runnable> request) {
-		this.role = Role.OWNER;
+		this.owner = true;
 		try {
 			this.own.accept(request.get());
 		}
@@ -239,19 +239,18 @@ final class Claim {
 		}
 	}
 
-	/** Called when the transaction has ended. */
+	/** Called when the transaction has ended, or gives the claim up. */
 	void end(boolean committed) {
 		this.own.end();
+		// A transaction that fails at another guard goes on, and has not closed this
+		// claim
+		close();
 		if (this.loan != null) {
 			this.loan.end(committed);
 		}
 	}
 
-	/** The token of a lease, the guard that checks it, and who claims it. */
-	record Key(FencingGuard guard, String resource, FencingToken token, @Nullable Object claimant) {
-
-	}
-
+	/** What a transaction is for its next key: it begins as an owner. */
 	enum Role {
 
 		OWNER, BORROWER

@@ -9,7 +9,7 @@ import java.util.Set;
  * @param comparesSnapshot whether the guard refuses a transaction whose snapshot is older
  * than another holder's claim
  * @param lookup when to look for the {@link InnerCommitRecord} of a newer holder
- * @param needsRecord whether a commit under this claim leaves such a record
+ * @param needsRecord whether the borrowers of this claim must write such a record
  * @param repeatsClaim whether the owner claims again before its commit
  * @param mayDefer whether a borrower may leave the claim to its commit
  */
@@ -19,7 +19,7 @@ record ClaimPlan(boolean comparesSnapshot, Lookup lookup, boolean needsRecord, b
 		boolean onAcquire = facts.contains(Fact.CLAIMS_ON_ACQUIRE);
 		// Only a committed claim survives a rollback, and keeps older holders out for
 		// good
-		boolean claimedBefore = occasion == Occasion.BEGIN && onAcquire;
+		boolean tokenCommitted = occasion == Occasion.BEGIN && onAcquire;
 		// Every older holder has finished before the transaction reads
 		boolean readsFreshData = switch (occasion) {
 			case SOLE -> onAcquire || facts.contains(Fact.READS_AFTER_CLAIM);
@@ -32,8 +32,8 @@ record ClaimPlan(boolean comparesSnapshot, Lookup lookup, boolean needsRecord, b
 		// and
 		// so overwrites nothing
 		boolean readsOnlyUnderClaim = occasion == Occasion.SOLE && !facts.contains(Fact.KEEPS_DATA);
-		Lookup lookup = readsOnlyUnderClaim ? Lookup.NEVER : claimedBefore ? Lookup.WITH_CLAIM : Lookup.AT_COMMIT;
-		return new ClaimPlan(!readsFreshData, lookup, !claimedBefore, !lasts, claimedBefore);
+		Lookup lookup = readsOnlyUnderClaim ? Lookup.NEVER : tokenCommitted ? Lookup.WITH_CLAIM : Lookup.AT_COMMIT;
+		return new ClaimPlan(!readsFreshData, lookup, !tokenCommitted, !lasts, tokenCommitted);
 	}
 
 	/** How a lease and a transaction meet. */

@@ -31,9 +31,10 @@ import org.springframework.transaction.support.TransactionSynchronization;
  * One lease in one transaction, from the first claim to the end of the transaction. It
  * belongs to the transaction's thread.
  * <p>
- * The claims are repeated before the commit. Whatever happened in between may have undone
- * them: a rollback to a savepoint, an error after which PostgreSQL releases all row
- * locks, or a deadlock for which MySQL and MariaDB roll back the whole transaction.
+ * The claims are repeated before the commit, unless their {@link ClaimPlan} rules out
+ * that they were undone: by a rollback to a savepoint, an error after which PostgreSQL
+ * releases all row locks, or a deadlock for which MySQL and MariaDB roll back the
+ * transaction.
  * <p>
  * A commit calls {@link #beforeCommit} and {@link #beforeCompletion} for all leases, and
  * then {@link #checkCommit} through the listener {@link TransactionFence}. So a

@@ -5,9 +5,9 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a commit under one {@link SharedClaim} has been recorded at the guard. If that
- * claim is the only one of its token, the owner's rollback makes the guard forget the
- * token. An older holder could then overwrite the commit, unless it finds the record.
+ * Whether a borrower of one {@link SharedClaim}, on any thread, has recorded its commit.
+ * If that claim is the only one of its token, the owner's rollback makes the guard forget
+ * the token. An older holder could then overwrite the commit, unless it finds the record.
  * <p>
  * One record is enough. A borrower has the {@link #turn} to write it until its
  * transaction ends, because two transactions with snapshots would conflict on its row.

@@ -3,6 +3,7 @@ package org.lockspring.transaction;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
@@ -32,12 +33,15 @@ class Loan {
 
 	private final boolean inner;
 
+	private final Executor otherThreads;
+
 	/** The repetition on another thread's connection; {@code null} without a pin. */
-	private @Nullable CompletableFuture<Void> pinnedFor;
+	private @Nullable CompletableFuture<Void> pinnedRepetition;
 
 	private boolean recording;
 
-	Loan(SharedClaim lender) {
+	Loan(SharedClaim lender, Executor otherThreads) {
+		this.otherThreads = otherThreads;
 		this.lender = lender;
 		this.inner = lender.isOfThisThread();
 	}
@@ -83,8 +87,8 @@ class Loan {
 			return false;
 		}
 		CompletableFuture<Void> repeated = CompletableFuture.runAsync(repetition,
-				this.inner ? Runnable::run : Claim.REPETITIONS);
-		this.pinnedFor = this.inner ? null : repeated;
+				this.inner ? Runnable::run : this.otherThreads);
+		this.pinnedRepetition = this.inner ? null : repeated;
 		if (!Timeouts.await(repeated, BUSY) && confirmed.getAsBoolean()) {
 			// The connection may be waiting for a row of the borrower. The store confirms
 			// this holder, and the claim keeps later ones out
@@ -128,9 +132,9 @@ class Loan {
 
 	/** The owner must not return its connection while the repetition may still use it. */
 	final void unpin() {
-		if (this.pinnedFor != null) {
-			var unused = this.pinnedFor.whenComplete((done, failure) -> this.lender.unpin());
-			this.pinnedFor = null;
+		if (this.pinnedRepetition != null) {
+			var unused = this.pinnedRepetition.whenComplete((done, failure) -> this.lender.unpin());
+			this.pinnedRepetition = null;
 		}
 	}
 

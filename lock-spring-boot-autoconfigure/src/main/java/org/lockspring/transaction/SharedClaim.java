@@ -24,18 +24,21 @@ import org.lockspring.fencing.StaleFencingTokenException;
  * A borrower of another thread also {@linkplain #pin pins} the claim for its commit, and
  * the owner's transaction does not end before the last pin has.
  * <p>
- * A transaction takes its keys in the order of their names, and their guards in the order
- * of the beans. For each, it takes the guard's row or a pin, and then the turn of the
- * {@link InnerCommitRecord}. It keeps them until it ends. It never waits for one of them
- * after it has closed the claim of a later key. This class itself takes no lock: its
- * state is one immutable value, which is replaced atomically.
+ * A transaction takes the keys under which it begins in the order of their names, and
+ * their guards in the order of the beans. For each, it takes the guard's row or a pin,
+ * and then the turn of the {@link InnerCommitRecord}. It keeps them until it ends, and
+ * never waits for one after it has closed the claim of a later key. Keys that join an
+ * open transaction follow the application's order instead, and are secured first.
+ * <p>
+ * This class takes no lock: its state is one immutable value, which is replaced
+ * atomically.
  */
 final class SharedClaim {
 
-	private final Claim.Key key;
+	private final ClaimKey key;
 
 	/** Has at most one claim for each key, until that is {@link State#ENDED}. */
-	private final ConcurrentMap<Claim.Key, SharedClaim> openClaims;
+	private final ConcurrentMap<ClaimKey, SharedClaim> openClaims;
 
 	private final ManagedLease lease;
 
@@ -69,7 +72,7 @@ final class SharedClaim {
 	private volatile boolean crossesThreads;
 
 	/** Create the claim of the thread's transaction, which others do not see yet. */
-	SharedClaim(Claim.Key key, ConcurrentMap<Claim.Key, SharedClaim> openClaims, ManagedLease lease, ClaimPlan plan) {
+	SharedClaim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ManagedLease lease, ClaimPlan plan) {
 		this.key = key;
 		this.openClaims = openClaims;
 		this.lease = lease;
@@ -145,7 +148,7 @@ final class SharedClaim {
 	// Anybody
 
 	State state() {
-		return this.value.get().state();
+		return Objects.requireNonNull(this.value.get()).state();
 	}
 
 	Runnable repetition() {
@@ -217,7 +220,10 @@ final class SharedClaim {
 		/** The owner has the guard's row, and any thread can borrow the claim. */
 		HELD,
 
-		/** Only inner transactions of the owner's thread can still borrow it. */
+		/**
+		 * Only the owner's inner transactions can borrow it, until another thread ends
+		 * it.
+		 */
 		CLOSING,
 
 		/** The token is stale, and borrowers get the same exception. */

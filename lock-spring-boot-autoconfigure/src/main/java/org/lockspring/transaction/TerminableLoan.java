@@ -1,5 +1,7 @@
 package org.lockspring.transaction;
 
+import java.util.concurrent.Executor;
+
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.transaction.TerminableClaim;
 import org.lockspring.internal.base.transaction.TransactionCallbacks;
@@ -18,8 +20,8 @@ final class TerminableLoan extends Loan {
 	/** Whether the borrower has a mark that nothing can undo. */
 	private boolean marked;
 
-	TerminableLoan(SharedClaim lender, TerminableClaim claim, LeaseClaimant borrower) {
-		super(lender);
+	TerminableLoan(SharedClaim lender, Executor otherThreads, TerminableClaim claim, LeaseClaimant borrower) {
+		super(lender, otherThreads);
 		this.claim = claim;
 		this.borrower = borrower;
 	}

@@ -89,7 +89,7 @@ public final class TransactionFence
 	private final ClaimPlanner planner;
 
 	/** The claims that other transactions can borrow. */
-	private final ConcurrentMap<Claim.Key, SharedClaim> openClaims = new ConcurrentHashMap<>();
+	private final ConcurrentMap<ClaimKey, SharedClaim> openClaims = new ConcurrentHashMap<>();
 
 	/**
 	 * The exceptions of transactions that a successor has ended, until they are thrown.
@@ -477,8 +477,8 @@ public final class TransactionFence
 		return this.guards.get().stream().map((guard) -> lease.isSent() ? guard.forSenders() : guard);
 	}
 
-	private static Claim.Key key(FencingGuard guard, ManagedLease lease) {
-		return new Claim.Key(guard, lease.name(), token(lease), lease.claimant());
+	private static ClaimKey key(FencingGuard guard, ManagedLease lease) {
+		return new ClaimKey(guard, lease.name(), token(lease), lease.claimant());
 	}
 
 	private static FencingToken token(ManagedLease lease) {

@@ -2,7 +2,9 @@ package org.lockspring.databases;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -81,15 +83,14 @@ class SharedLeaseTests {
 		/** Connector/J would give one thread the other one's response. */
 		@Test
 		void borrowerSendsNothingWhileTheOwnerAsksWhetherItsConnectionIsReadOnly() {
-			ThreadLocal<Runnable> pauses = new ThreadLocal<>();
+			Map<Thread, Runnable> pauses = new ConcurrentHashMap<>();
 			AtomicReference<Object> asked = new AtomicReference<>();
 			List<Object> overlapping = new CopyOnWriteArrayList<>();
 			Instance instance = closeAtTheEnd(new Instance(Disguise.pool(this.database, (call) -> {
 				String method = call.getMethod().getName();
-				if (method.equals("isReadOnly") && pauses.get() != null) {
+				if (method.equals("isReadOnly") && pauses.containsKey(Thread.currentThread())) {
 					asked.set(call.getThis());
-					pauses.get().run();
-					pauses.remove();
+					pauses.remove(Thread.currentThread()).run();
 					asked.set(null);
 				}
 				if (method.equals("prepareStatement") && call.getThis().equals(asked.get())) {
@@ -99,7 +100,7 @@ class SharedLeaseTests {
 			}), "jdbc"));
 			try (LockLease lease = acquire(instance)) {
 				Holder owner = this.callers.hold((pause) -> inTransaction(instance, List.of(lease), () -> {
-					pauses.set(pause);
+					pauses.put(Thread.currentThread(), pause);
 					acquire(instance).close();
 				}));
 				this.callers.complete(() -> inTransaction(instance, List.of(lease), () -> instance.add(1, 1)));

@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeoutException;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +42,7 @@ import static org.assertj.core.api.Assertions.assertThatException;
 @UsesServer("h2")
 class BorrowedClaimTests {
 
-	private static final StaleFencingTokenException STALE = new StaleFencingTokenException("a", new FencingToken(1),
+	private final StaleFencingTokenException stale = new StaleFencingTokenException("a", new FencingToken(1),
 			new FencingToken(2), "overtaken");
 
 	private final List<String> events = new CopyOnWriteArrayList<>();
@@ -51,9 +52,9 @@ class BorrowedClaimTests {
 
 	private final JdbcTransactionManager manager = new RecordingManager();
 
-	private final FencingGuard guard = new ScriptedGuard();
+	private final List<FencingGuard> guards = new CopyOnWriteArrayList<>(List.of(new ScriptedGuard()));
 
-	private final TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, () -> false);
+	private final TransactionFence fence = new TransactionFence(() -> this.guards, true, () -> false);
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
@@ -96,7 +97,7 @@ class BorrowedClaimTests {
 	void refusalReachesATransactionThatWaitsForTheClaim() {
 		// A transaction that has suspended callbacks stays open after its refusal
 		this.first.run(TransactionSynchronizationManager::initSynchronization).join();
-		CompletableFuture<Void> answer = failAt("first claims a", STALE);
+		CompletableFuture<Void> answer = failAt("first claims a", this.stale);
 		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
 		CompletableFuture<Void> borrowing = this.second.blocked(this.second.begin(this.a));
 		answer.complete(null);
@@ -137,8 +138,8 @@ class BorrowedClaimTests {
 	@Test
 	void borrowerDoesNotCommitIfTheClaimTurnsOutToBeStale() {
 		beginBoth();
-		failAt("first's a is verified", STALE).complete(null);
-		assertThatException().isThrownBy(this.second.commit()::join).withCause(STALE);
+		failAt("first's a is verified", this.stale).complete(null);
+		assertThatException().isThrownBy(this.second.commit()::join).withCause(this.stale);
 		this.first.rollBack().join();
 		assertThat(this.events).containsExactly("first's a is verified", "second rolls back", "first rolls back");
 	}
@@ -239,6 +240,28 @@ class BorrowedClaimTests {
 		answer.complete(null);
 		assertThatException().isThrownBy(failing::join).withCauseInstanceOf(CannotAcquireLockException.class);
 		assertThat(this.events).contains("third claims a").doesNotContain("second's a is verified");
+	}
+
+	@Test
+	void claimThatIsGivenUpBecauseOfAnotherGuardWaitsForItsBorrower() {
+		this.second.begin(this.a).join();
+		this.third.begin(this.a).join();
+		this.second.rollBack().join();
+		this.guards.add(new ScriptedGuard());
+		CompletableFuture<Void> answer = new CompletableFuture<>();
+		this.script.put("first claims a", () -> this.script.put("first claims a", () -> {
+			answer.join();
+			throw new CannotAcquireLockException("deadlock");
+		}));
+		this.first.begin().join();
+		CompletableFuture<Void> entering = this.first.blocked(this.first.run(() -> CurrentLock.attach(this.a).close()));
+		CompletableFuture<Void> commit = pauseAt("third commits");
+		CompletableFuture<Void> borrowing = this.third.blocked(this.third.commit());
+		answer.complete(null);
+		assertThat(entering).failsWithin(Duration.ofMillis(200)).withThrowableOfType(TimeoutException.class);
+		commit.complete(null);
+		borrowing.join();
+		assertThatException().isThrownBy(entering::join).withCauseInstanceOf(CannotAcquireLockException.class);
 	}
 
 	private void beginBoth() {

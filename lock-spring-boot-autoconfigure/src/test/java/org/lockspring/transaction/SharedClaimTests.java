@@ -45,7 +45,7 @@ class SharedClaimTests {
 	/** Try each change after a history, and go on from each new transition. */
 	private void explore(List<Consumer<SharedClaim>> history, Set<String> seen) {
 		for (Consumer<SharedClaim> change : CHANGES) {
-			SharedClaim claim = new SharedClaim(new Claim.Key((resource, token) -> {
+			SharedClaim claim = new SharedClaim(new ClaimKey((resource, token) -> {
 			}, "k", TOKEN, null), new ConcurrentHashMap<>(), this.lease,
 					ClaimPlan.of(ClaimPlan.Occasion.BEGIN, Set.of()));
 			history.forEach((earlier) -> earlier.accept(claim));
