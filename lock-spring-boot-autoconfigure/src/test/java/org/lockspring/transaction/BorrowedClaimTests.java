@@ -36,6 +36,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.awaitility.Awaitility.await;
 
 /** What transactions that share a lease send, and when they wait for each other. */
 @Tag("extended")
@@ -83,8 +84,9 @@ class BorrowedClaimTests {
 
 	@Test
 	void secondTransactionWaitsForTheAnswerToTheClaimAndBorrowsIt() {
+		confirmNothing();
 		CompletableFuture<Void> answer = pauseAt("first claims a");
-		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
+		CompletableFuture<Void> claiming = reaching("first claims a", this.first.begin(this.a));
 		CompletableFuture<Void> borrowing = this.second.blocked(this.second.begin(this.a));
 		answer.complete(null);
 		CompletableFuture.allOf(claiming, borrowing).join();
@@ -98,7 +100,7 @@ class BorrowedClaimTests {
 		// A transaction that has suspended callbacks stays open after its refusal
 		this.first.run(TransactionSynchronizationManager::initSynchronization).join();
 		CompletableFuture<Void> answer = failAt("first claims a", this.stale);
-		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
+		CompletableFuture<Void> claiming = reaching("first claims a", this.first.begin(this.a));
 		CompletableFuture<Void> borrowing = this.second.blocked(this.second.begin(this.a));
 		answer.complete(null);
 		claiming.join();
@@ -109,7 +111,7 @@ class BorrowedClaimTests {
 	@Test
 	void transactionThatWaitsForAClaimThatFailsClaimsItself() {
 		CompletableFuture<Void> answer = failAt("first claims a", new CannotAcquireLockException("deadlock"));
-		CompletableFuture<Void> claiming = this.first.blocked(this.first.begin(this.a));
+		CompletableFuture<Void> claiming = reaching("first claims a", this.first.begin(this.a));
 		CompletableFuture<Void> waiting = this.second.blocked(this.second.begin(this.a));
 		answer.complete(null);
 		waiting.join();
@@ -128,6 +130,7 @@ class BorrowedClaimTests {
 
 	@Test
 	void borrowerClaimsAtItsCommitIfAnErrorHasUndoneTheClaim() {
+		confirmNothing();
 		beginBoth();
 		failAt("first's a is verified", new CannotAcquireLockException("aborted")).complete(null);
 		this.second.commit().join();
@@ -137,6 +140,7 @@ class BorrowedClaimTests {
 
 	@Test
 	void borrowerDoesNotCommitIfTheClaimTurnsOutToBeStale() {
+		confirmNothing();
 		beginBoth();
 		failAt("first's a is verified", this.stale).complete(null);
 		assertThatException().isThrownBy(this.second.commit()::join).withCause(this.stale);
@@ -148,7 +152,7 @@ class BorrowedClaimTests {
 	void ownerWaitsForACommitUnderItsClaimAndLendsItToNoFurtherThread() {
 		beginBoth();
 		CompletableFuture<Void> commit = pauseAt("second commits");
-		CompletableFuture<Void> borrowing = this.second.blocked(this.second.commit());
+		CompletableFuture<Void> borrowing = reaching("second commits", this.second.commit());
 		CompletableFuture<Void> closing = this.first.blocked(this.first.rollBack());
 		this.third.begin(this.a).join();
 		assertThat(this.events).contains("third claims a").doesNotContain("first rolls back");
@@ -194,7 +198,7 @@ class BorrowedClaimTests {
 		this.third.begin(b).join();
 		CompletableFuture<Void> answer = failAt("second records its commit",
 				new CannotAcquireLockException("deadlock"));
-		CompletableFuture<Void> failing = this.second.blocked(this.second.commit());
+		CompletableFuture<Void> failing = reaching("second records its commit", this.second.commit());
 		CompletableFuture<Void> waiting = this.third.blocked(this.third.commit());
 		assertThat(this.events).doesNotContain("third records its commit");
 		answer.complete(null);
@@ -204,13 +208,15 @@ class BorrowedClaimTests {
 		this.second.commit().join();
 		this.first.run(b::close).join();
 		this.first.rollBack().join();
-		assertThat(this.events).containsOnlyOnce("second records its commit", "third records its commit")
+		assertThat(this.events).filteredOn((event) -> !event.endsWith("is verified"))
+			.containsOnlyOnce("second records its commit", "third records its commit")
 			.endsWith("second looks for inner commits", "second commits", "first rolls back", "first claims b again");
 	}
 
 	@Test
 	void borrowerOfAnotherThreadClaimsItsLaterKeysOnlyAtItsCommit() {
 		LockLease b = acquire("b");
+		confirmNothing();
 		this.events.clear();
 		this.first.begin(this.a).join();
 		this.second.begin(this.a, b).join();
@@ -235,7 +241,7 @@ class BorrowedClaimTests {
 		this.first.commit().join();
 		CompletableFuture<Void> answer = failAt("second looks for inner commits",
 				new CannotAcquireLockException("deadlock"));
-		CompletableFuture<Void> failing = this.second.blocked(this.second.commit());
+		CompletableFuture<Void> failing = reaching("second looks for inner commits", this.second.commit());
 		this.third.commit().join();
 		answer.complete(null);
 		assertThatException().isThrownBy(failing::join).withCauseInstanceOf(CannotAcquireLockException.class);
@@ -256,7 +262,7 @@ class BorrowedClaimTests {
 		this.first.begin().join();
 		CompletableFuture<Void> entering = this.first.blocked(this.first.run(() -> CurrentLock.attach(this.a).close()));
 		CompletableFuture<Void> commit = pauseAt("third commits");
-		CompletableFuture<Void> borrowing = this.third.blocked(this.third.commit());
+		CompletableFuture<Void> borrowing = reaching("third commits", this.third.commit());
 		answer.complete(null);
 		assertThat(entering).failsWithin(Duration.ofMillis(200)).withThrowableOfType(TimeoutException.class);
 		commit.complete(null);
@@ -269,6 +275,16 @@ class BorrowedClaimTests {
 		this.second.begin(this.a).join();
 		assertThat(this.events).containsExactly("first claims a");
 		this.events.clear();
+	}
+
+	/** Otherwise, a borrower would not wait for a verification that is merely slow. */
+	private void confirmNothing() {
+		this.store.reset();
+	}
+
+	private CompletableFuture<Void> reaching(String event, CompletableFuture<Void> step) {
+		await().pollInterval(Duration.ofMillis(2)).until(() -> this.events.contains(event));
+		return step;
 	}
 
 	private LockLease acquire(String key) {

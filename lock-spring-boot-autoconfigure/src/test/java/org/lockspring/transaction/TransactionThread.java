@@ -53,10 +53,10 @@ final class TransactionThread implements AutoCloseable {
 		}, this.steps).orTimeout(1, TimeUnit.MINUTES);
 	}
 
-	/** Begin a transaction under leases, and suspend the open one. */
+	/** Begin a transaction under leases. An open one is suspended without them. */
 	CompletableFuture<Void> begin(LockLease... leases) {
 		return run(() -> {
-			List<CurrentLock.Scope> scopes = List.of(leases).stream().map(CurrentLock::attach).toList();
+			List<CurrentLock.Scope> scopes = List.of(leases).stream().map(CurrentLock::bind).toList();
 			try {
 				this.open.push(this.manager
 					.getTransaction(new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW)));
