@@ -98,7 +98,7 @@ class WholeTransactionTests {
 				Connection connection = (Connection) call.getThis();
 				if (Thread.currentThread().getName().startsWith("lock-claim")
 						&& call.getMethod().getName().equals("prepareStatement") && cut.compareAndSet(false, true)) {
-					Callers.soon().until(() -> Arrays.toString(first.getStackTrace()).contains("Claim.complete"));
+					Callers.soon().until(() -> Arrays.toString(first.getStackTrace()).contains("Claim.close"));
 					disconnect(session(connection));
 				}
 				// As version 3.4.1 of this driver, which sees no transaction to commit
