@@ -128,10 +128,16 @@ class SilentStoreTests {
 			assertThat(changes).doesNotContain(ConnectionState.SUSPENDED);
 		}
 
-		/** As when the first probe picks the silent member of an ensemble. */
+		/**
+		 * The client of a single server pauses for a random 1 to 2 s before it
+		 * reconnects. After a lost probe, the default session does not always leave that
+		 * much.
+		 */
 		@Test
 		void holderKeepsItsLockAlthoughAProbeGetsNoResponse() {
-			LockTemplate locks = instance().getBean(LockTemplate.class);
+			LockTemplate locks = start(List.of(), "lock.zookeeper.session-timeout=24s",
+					"lock.zookeeper.connect-string=127.0.0.1:" + relay(this.server.getPort()))
+				.getBean(LockTemplate.class);
 			recover(locks);
 			FaultProxy relay = this.relays.get(this.server.getPort());
 			closeAtTheEnd(relay::heal);
