@@ -20,8 +20,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.LockUnavailableException;
-import org.lockspring.RetryableLockFailures;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.messaging.Inbox.Attempts;
 import org.lockspring.testing.Examples;
@@ -35,10 +33,8 @@ import org.springframework.kafka.config.ConcurrentKafkaListenerContainerFactory;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.core.DefaultKafkaProducerFactory;
-import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.BatchListenerFailedException;
 import org.springframework.kafka.listener.ContainerProperties;
-import org.springframework.kafka.listener.DeadLetterPublishingRecoverer;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.support.KafkaHeaders;
@@ -204,8 +200,8 @@ class KafkaListenerTests extends ListenerContract {
 
 	@Test
 	void recipeKeepsABusyRecordAndDeadLettersAFailedOne() throws Exception {
-		Examples.requireIn(KafkaListenerTests.class, "guide/events.md", "Your own Kafka error handler");
-		try (ConfigurableApplicationContext instance = start(List.of(Recipe.class), true,
+		Examples.requireIn(KafkaErrorHandlerRecipe.class, "guide/events.md", "Your own Kafka error handler");
+		try (ConfigurableApplicationContext instance = start(List.of(Recipe.class, KafkaErrorHandlerRecipe.class), true,
 				"lock.intended.unprotected-listener=paid-orders,paid-batches")) {
 			Inbox own = instance.getBean(Inbox.class);
 			try (LockLease single = hold(id("single")); LockLease batch = hold(id("batch"))) {
@@ -344,19 +340,6 @@ class KafkaListenerTests extends ListenerContract {
 	static class Recipe {
 
 		private final List<String> dead = new CopyOnWriteArrayList<>();
-
-		@Bean
-		static DefaultErrorHandler errorHandler(KafkaTemplate<?, ?> kafka) {
-			DefaultErrorHandler handler = new DefaultErrorHandler(new DeadLetterPublishingRecoverer(kafka),
-					new FixedBackOff(500, 2));
-			handler.setBackOffFunction((record, failure) -> {
-				Throwable cause = (failure instanceof BatchListenerFailedException) ? failure.getCause() : failure;
-				boolean waits = cause != null
-						&& (new RetryableLockFailures().test(cause) || cause instanceof LockUnavailableException);
-				return waits ? new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS) : null;
-			});
-			return handler;
-		}
 
 		@KafkaListener(id = "paid-orders", topics = "paid-orders")
 		void single(String id) {

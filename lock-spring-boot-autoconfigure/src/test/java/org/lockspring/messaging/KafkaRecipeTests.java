@@ -55,7 +55,6 @@ import org.springframework.kafka.test.condition.EmbeddedKafkaCondition;
 import org.springframework.kafka.test.context.EmbeddedKafka;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.stereotype.Component;
-import org.springframework.transaction.CannotCreateTransactionException;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.backoff.FixedBackOff;
 
@@ -151,16 +150,20 @@ class KafkaRecipeTests {
 	}
 
 	@Test
-	void ownHandlerKeepsARecordWhoseTransactionCannotBegin() {
+	void handlerOfTheGuideKeepsARecordWhoseTransactionCannotBegin() {
 		EmbeddedKafkaCondition.getBroker().addTopics(this.topic);
+		this.extraProperties.add("lock.intended.unprotected-listener=" + this.topic);
 		this.extraProperties.add("spring.datasource.hikari.connection-timeout=2000");
-		ApplicationContext instance = start("transaction", false, Payments.class, PatientHandler.class);
-		PatientHandler handler = instance.getBean(PatientHandler.class);
+		ApplicationContext instance = start("transaction", false, Payments.class, KafkaErrorHandlerRecipe.class);
+		List<Integer> attempts = new CopyOnWriteArrayList<>();
+		instance.getBean(DefaultErrorHandler.class)
+			.setRetryListeners((record, failure, attempt) -> attempts.add(attempt));
 		this.shop.jdbc().execute((Statement statement) -> {
 			// Closes the other connections, and refuses new ones until this one is closed
 			statement.execute("SET EXCLUSIVE 2");
 			assertThatNoException().isThrownBy(() -> send(this.topic, 0, "ann"));
-			soon().until(() -> handler.failures.get() > 2);
+			// Any other failure gets three attempts
+			soon().until(() -> attempts.contains(4));
 			return null;
 		});
 		soon().until(() -> this.shop.points() == 1);
@@ -311,19 +314,6 @@ class KafkaRecipeTests {
 
 		OwnHandler() {
 			super(new FixedBackOff(0, 1));
-		}
-
-	}
-
-	static class PatientHandler extends OwnHandler {
-
-		private final AtomicInteger failures = new AtomicInteger();
-
-		PatientHandler() {
-			setRetryListeners((record, failure, attempt) -> this.failures.incrementAndGet());
-			// The guide's pause: without one, HikariCP never validates a dead connection
-			setBackOffFunction((record, failure) -> (failure instanceof CannotCreateTransactionException)
-					? new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS) : null);
 		}
 
 	}
