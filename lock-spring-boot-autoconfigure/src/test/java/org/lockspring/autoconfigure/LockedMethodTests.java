@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -161,6 +162,7 @@ class LockedMethodTests {
 
 	/** Spring's own lies outside of the lock by default, that of Spring Retry inside. */
 	@ParameterizedTest
+	@Tag("extended")
 	@CsvSource({ "2147483645, 3, 1", "2147483647, 1, 1" })
 	void orderTellsHowOftenARetriedMethodIsLocked(int order, int acquisitions, int acquisitionsWithSpringRetry) {
 		try (Instance instance = Instance.start(redis.port(), Flaky.class, "lock.annotation.order=" + order)) {

@@ -1,19 +1,9 @@
 package org.lockspring.databases;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.Phaser;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.ObjIntConsumer;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
-import com.zaxxer.hikari.HikariDataSource;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,10 +16,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.databases.Orders.Stock;
-import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.CannotAcquireLockException;
@@ -96,23 +84,10 @@ class BasketTests {
 
 	}
 
-	abstract static class Contract extends DatabaseFixture {
-
-		private final List<Instance> started = new ArrayList<>();
-
-		private String namespace = UUID.randomUUID().toString();
+	abstract static class Contract extends ShopFixture {
 
 		Contract(Engine engine) {
 			super(engine);
-		}
-
-		@AfterEach
-		void stop() throws InterruptedException {
-			this.callers.finish();
-			this.started.forEach(Instance::close);
-			this.started.clear();
-			this.namespace = UUID.randomUUID().toString();
-			this.observer.update("DELETE FROM lock_fence");
 		}
 
 		@Test
@@ -269,53 +244,6 @@ class BasketTests {
 					.isThrownBy(() -> instance.get(Stock.class).correctAtOnce(1)));
 
 			assertThat(instance.reports()).isEmpty();
-		}
-
-		List<Instance> shop() {
-			return List.of(instance(8, "redis"), instance(8, "redis"));
-		}
-
-		Instance instance(int connections, String backend, String... properties) {
-			HikariDataSource pool = Instance.pool(this.database, connections);
-			pool.setConnectionTimeout(Callers.PATIENCE.dividedBy(2).toMillis());
-			Instance instance = new Instance(pool, backend, Stream
-				.concat(Stream.of(Orders.PROPERTY, "lock.namespace=" + this.namespace, "lock.efficiency.backend=redis",
-						"lock.on-mistake=fail", "lock.intended.key-in-two-stores=*",
-						"spring.data.redis.port=" + RedisServer.shared().port()), Stream.of(properties))
-				.toArray(String[]::new));
-			this.started.add(instance);
-			return instance;
-		}
-
-		static void place(Instance instance, Consumer<Stock> work) {
-			instance.get(Orders.class)
-				.place(List.of(1), Methods.NOTHING, (id) -> work.accept(instance.get(Stock.class)));
-		}
-
-		/**
-		 * Place orders that have all read their customer before the first one locks.
-		 * @param mixed whether the baskets of the second instance are in reverse order
-		 * @return the failures
-		 */
-		List<Throwable> order(List<Instance> shop, int count, boolean mixed, ObjIntConsumer<Stock> take) {
-			Phaser read = new Phaser(count);
-			return concurrently(shop, count, mixed, (instance, basket) -> {
-				IntConsumer product = (id) -> take.accept(instance.get(Stock.class), id);
-				instance.get(Orders.class).place(basket, read::arriveAndAwaitAdvance, product);
-			});
-		}
-
-		List<Throwable> concurrently(List<Instance> shop, int count, boolean mixed,
-				BiConsumer<Instance, List<Integer>> order) {
-			List<Caller> orders = IntStream.range(0, count)
-				.mapToObj((i) -> this.callers
-					.start(() -> order.accept(shop.get(i % 2), (mixed && i % 2 == 1) ? List.of(2, 1) : List.of(1, 2))))
-				.toList();
-			return orders.stream().map(Caller::outcome).flatMap(Optional::stream).toList();
-		}
-
-		List<Integer> stock() {
-			return this.observer.queryForList("SELECT balance FROM account WHERE id < 3 ORDER BY id", Integer.class);
 		}
 
 	}

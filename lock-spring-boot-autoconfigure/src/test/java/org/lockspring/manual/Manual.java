@@ -49,6 +49,11 @@ public final class Manual {
 		}
 	}
 
+	/** Return the README's {@code application.yml}. */
+	public static String readmeYaml() {
+		return read(ROOT.resolve("README.md")).replaceFirst("(?s).*?```yaml\n(.*?)```.*", "$1");
+	}
+
 	/** Return the entries of Spring Boot's configuration metadata. */
 	@SuppressWarnings("unchecked")
 	public static List<Map<String, Object>> properties() {

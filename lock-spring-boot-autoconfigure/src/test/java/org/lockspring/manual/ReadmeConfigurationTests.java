@@ -31,8 +31,7 @@ import static org.awaitility.Awaitility.await;
 @Tag("slow")
 class ReadmeConfigurationTests {
 
-	private final String yaml = Manual.read(Manual.ROOT.resolve("README.md"))
-		.replaceFirst("(?s).*?```yaml\n(.*?)```.*", "$1");
+	private final String yaml = Manual.readmeYaml();
 
 	/** In a properties file, such a comment would become part of the value. */
 	@Test

@@ -7,6 +7,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +16,7 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -74,7 +76,6 @@ class JobLifeTests {
 					0 0 23 * * *  | UTC        | 2026-01-05T23:00 | @daily         | Europe/Berlin    | 2026-01-05T23:30 | 2026-01-06T23:00
 					@monthly      | Asia/Tokyo | 2025-12-31T15:00 | @monthly       | UTC              | 2026-01-20T12:00 | 2026-02-01T00:00
 					0 0 6 * * MON | UTC        | 2026-01-05T06:00 | 0 0 6 * * SAT  | UTC              | 2026-01-10T12:00 | 2026-01-17T06:00
-					0 0 6 1 1 *   | UTC        | 2026-01-01T06:00 | 0 0 6 1 12 *   | UTC              | 2026-12-20T12:00 | 2027-12-01T06:00
 					0 0 6 * * *   | UTC        | 2026-01-20T06:00 | 0 0 6 25 * *   | UTC              | 2026-01-20T12:00 | 2026-01-25T06:00
 					0 0 6 * * *   | UTC        | 2026-01-31T06:00 | 0 0 5 1 * *    | UTC              | 2026-01-31T12:00 | 2026-02-01T05:00
 					0 0 6 1 * *   | UTC        | 2026-01-01T06:00 | 0 0 5 * * *    | UTC              | 2026-01-20T12:00 | 2026-01-20T12:00
@@ -92,6 +93,14 @@ class JobLifeTests {
 		assertThat(poll(runs, job, 1)).containsExactly(nextRun);
 		watcher.check();
 		assertThat(missed()).isEmpty();
+	}
+
+	/** Polling through a year takes seconds. */
+	@Test
+	@Tag("extended")
+	void firstRunAfterAChangeOfAYearlySchedule() {
+		firstRunAfterAChangeOfTheSchedule("0 0 6 1 1 *", "UTC", "2026-01-01T06:00", "0 0 6 1 12 *", "UTC",
+				"2026-12-20T12:00", "2027-12-01T06:00");
 	}
 
 	/** These rows do not tell their zone. */

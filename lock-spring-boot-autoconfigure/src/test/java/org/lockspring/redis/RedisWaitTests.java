@@ -10,6 +10,7 @@ import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -138,6 +139,7 @@ class RedisWaitTests {
 	}
 
 	@Test
+	@Tag("extended")
 	void scriptCacheMayBeLostAtAnyTime() throws Exception {
 		LockTemplate here = template(process(RedisDriver.LETTUCE).backend());
 		LockTemplate there = template(process(RedisDriver.JEDIS).backend());
