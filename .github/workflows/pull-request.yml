@@ -2,6 +2,8 @@ name: Pull request
 
 on:
   pull_request:
+  push:
+    branches: [main]
 
 permissions:
   contents: read
