@@ -127,7 +127,7 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * Settings of the renewal.
 	 *
 	 * @param maxHold Maximum time for which a lock is renewed, counted from its
-	 * acquisition. At least 'lock.ttl'.
+	 * acquisition, or from the latest re-entry or extension. At least 'lock.ttl'.
 	 */
 	public record Renewal(@DefaultValue("1h") Duration maxHold) {
 

@@ -13,7 +13,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * same store; not empty, at most 100 characters
  * @param ttl the time to live of a request without one, 10 ms to 365 days
  * @param waitTime the wait time of a request without one, up to 24 h
- * @param maxHold how long a lease is renewed, counted from its acquisition
+ * @param maxHold how long a lease is renewed, counted from its acquisition, or from the
+ * latest re-entry or extension
  * @param onLoss what happens to a critical section when its lock is lost
  * @param handOver how long this process may hand over a lock among its own threads
  * @param onUnavailable what happens to a critical section in EFFICIENCY if the store does
