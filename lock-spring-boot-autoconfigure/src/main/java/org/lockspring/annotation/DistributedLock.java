@@ -43,8 +43,8 @@ import org.springframework.core.annotation.AliasFor;
  * On a type, the annotation applies to each public method. The most specific annotation
  * wins: target method, target class, interface method, interface. If the annotation is
  * repeated, the method acquires all of the locks or none, each with its own
- * {@link #waitTime} and {@link #onBusy}. The lock is inside {@code @Async} and
- * {@code @Retryable}, but outside Spring Retry's {@code @Retryable}.
+ * {@link #waitTime} and {@link #onBusy}. By default, the lock is inside {@code @Async}
+ * and {@code @Retryable}, but outside Spring Retry's {@code @Retryable}.
  *
  * @since 0.1.0
  */

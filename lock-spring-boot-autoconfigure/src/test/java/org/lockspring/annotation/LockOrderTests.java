@@ -62,6 +62,14 @@ class LockOrderTests {
 	}
 
 	@Test
+	void retryWithTheHighestPrecedenceIsInsideTheLock() {
+		Locks.application(EarlyRetries.class).run((context) -> {
+			assertThat(context.getBean(EarlyRetries.class).run()).isEqualTo(3);
+			assertThat(context.getBean(RecordingBackend.class).events).containsExactly("acquired job", "released job");
+		});
+	}
+
+	@Test
 	void theCommitPrecedesTheRelease(CapturedOutput output) {
 		transactional(DefaultTransactions.class).run((context) -> {
 			context.getBean(Stock.class).take("7");
@@ -150,6 +158,22 @@ class LockOrderTests {
 
 	@EnableResilientMethods
 	static class Flaky {
+
+		private int calls;
+
+		@Retryable(maxRetries = 2, delay = 1)
+		@DistributedLock("job")
+		public int run() {
+			if (++this.calls < 3) {
+				throw new IllegalStateException("not yet");
+			}
+			return this.calls;
+		}
+
+	}
+
+	@EnableResilientMethods(order = Ordered.HIGHEST_PRECEDENCE)
+	static class EarlyRetries {
 
 		private int calls;
 
