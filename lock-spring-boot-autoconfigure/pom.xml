@@ -609,7 +609,7 @@
 						</goals>
 					</execution>
 					<execution>
-						<!-- For the authors of dialects: see docs/internals/custom-backend.md -->
+						<!-- For the authors of dialects: see docs/reference/custom-backend.md -->
 						<id>sql-contract</id>
 						<goals>
 							<goal>test-jar</goal>
@@ -628,7 +628,7 @@
 						</configuration>
 					</execution>
 					<execution>
-						<!-- For the authors of backends: see docs/internals/custom-backend.md and BackendContractJarTests -->
+						<!-- For the authors of backends: see docs/reference/custom-backend.md and BackendContractJarTests -->
 						<id>backend-contract</id>
 						<goals>
 							<goal>test-jar</goal>

@@ -6,8 +6,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.testing.UsesServer;
 
 /**
- * Generated calls of real threads that wait for each other: see docs/internals/laws.md.
- * The seed repeats the calls, but not their interleaving.
+ * Generated calls of real threads that wait for each other: see
+ * docs/internals/testing.md. The seed repeats the calls, but not their interleaving.
  */
 @Tag("slow")
 @UsesServer("redis")

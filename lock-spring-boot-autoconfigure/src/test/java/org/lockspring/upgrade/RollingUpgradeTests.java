@@ -52,7 +52,7 @@ class RollingUpgradeTests {
 
 	private static final List<String> WITH_SHARED_LOCKS = List.of("redis", "jdbc", "transaction");
 
-	/** The names of the first release that are gone: see docs/upgrading-older.md. */
+	/** The names of the first release that are gone: see docs/upgrading.md. */
 	private static final List<String> WITHDRAWN_BEANS = List.of("lockRegistry", "lockRenewalExecutor", "lockStartCheck",
 			"lockAssumptionReport", "lockTableCheck", "fenceTableCheck", "transactionFenceRegistrar");
 
