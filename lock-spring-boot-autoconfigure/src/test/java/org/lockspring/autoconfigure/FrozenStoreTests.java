@@ -60,8 +60,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 /**
- * With the timeouts of docs/reference/stores.md, a call ends while its server is stopped
- * with SIGSTOP.
+ * With the timeouts of each store's page, a call ends while its server is stopped with
+ * SIGSTOP.
  */
 @Tag("slow")
 class FrozenStoreTests {
@@ -90,7 +90,7 @@ class FrozenStoreTests {
 	@Test
 	@UsesServer("redis")
 	void callEndsOnTheDedicatedRedisOfTheGuide() throws IOException {
-		String guide = Files.readString(Path.of("../docs/guide/production.md"));
+		String guide = Files.readString(Path.of("../docs/reference/redis.md"));
 		int start = guide.indexOf("class RedisForLocks");
 		assertThat(Files.readString(Path.of("src/test/java/org/lockspring/autoconfigure/FrozenStoreTests.java")))
 			.containsIgnoringWhitespaces(guide.substring(start, guide.indexOf("```", start)));

@@ -29,10 +29,7 @@ class GuideAdviceTests {
 
 	@Test
 	void symptomsQuoteTheLibrarysMessages() throws IOException {
-		StringBuilder constants = new StringBuilder("Connection refused");
-		for (Path file : Manual.files(Path.of("target/classes"), ".class")) {
-			constants.append(Files.readString(file, StandardCharsets.ISO_8859_1));
-		}
+		String constants = "Connection refused" + constants();
 		List<String> quotes = Manual.files(GUIDE, ".md")
 			.stream()
 			.flatMap((page) -> find("(?s)## If it fails(.*)", Manual.read(page)).stream())
@@ -40,7 +37,22 @@ class GuideAdviceTests {
 			.flatMap((symptom) -> find("`([^`]+)`", symptom).stream())
 			.filter((quote) -> quote.contains(" "))
 			.toList();
-		assertThat(quotes).isNotEmpty().filteredOn((quote) -> constants.indexOf(quote) < 0).isEmpty();
+		assertThat(quotes).isNotEmpty().filteredOn((quote) -> !constants.contains(quote)).isEmpty();
+	}
+
+	@Test
+	void failuresQuoteTheLibrarysWarnings() throws IOException {
+		String constants = constants();
+		List<String> quotes = find("WARN\\s`([^`]+)`", Manual.read(Manual.DOCS.resolve("failures.md")));
+		assertThat(quotes).isNotEmpty().filteredOn((quote) -> !constants.contains(quote)).isEmpty();
+	}
+
+	private static String constants() throws IOException {
+		StringBuilder constants = new StringBuilder();
+		for (Path file : Manual.files(Path.of("target/classes"), ".class")) {
+			constants.append(Files.readString(file, StandardCharsets.ISO_8859_1));
+		}
+		return constants.toString();
 	}
 
 	@Test
