@@ -80,6 +80,8 @@
 		<spring-retry.version>2.0.12</spring-retry.version>
 		<!-- Test JVMs at once. Each loads and compiles the same classes again -->
 		<forkCount>3</forkCount>
+		<!-- Further options of those JVMs -->
+		<test.jvm-options/>
 		<!-- Tags of tests that only a profile runs -->
 		<tests.excluded>extended,slow,large-model</tests.excluded>
 		<!-- A test method that takes longer counts as hung -->
@@ -280,7 +282,7 @@
 						<forkNode implementation="org.apache.maven.plugin.surefire.extensions.SurefireForkNodeFactory"/>
 						<!-- No test runs long enough for the optimizing compiler to pay. Without it, the code cache
 							would shrink to 48 MB, and the JVM would compile the same methods again and again -->
-						<argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=512m</argLine>
+						<argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=512m ${test.jvm-options}</argLine>
 						<systemPropertyVariables>
 							<junit.jupiter.execution.timeout.default>${test.timeout-seconds}</junit.jupiter.execution.timeout.default>
 							<junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
@@ -407,7 +409,7 @@
 			<id>all</id>
 			<properties>
 				<!-- More than processors, because these tests often wait for a server -->
-				<forkCount>4</forkCount>
+				<forkCount>5</forkCount>
 				<tests.excluded>releases,large-model</tests.excluded>
 			</properties>
 		</profile>

@@ -32,8 +32,8 @@ class ManyKeysTests {
 
 	@Test
 	@Tag("slow")
-	void millionKeysUsedOnceLeaveNothing() throws Exception {
-		run("memory", 1_000_000, 0, false);
+	void keysUsedOnceLeaveNothing() throws Exception {
+		run("memory", Repetitions.count(250_000, 1_000_000), 0, false);
 	}
 
 	@Test
@@ -47,16 +47,17 @@ class ManyKeysTests {
 
 	@Test
 	@Tag("slow")
-	void hundredThousandLeasesAreHeldAndClosedInASmallHeap() throws Exception {
+	void manyLeasesAreHeldAndClosedInASmallHeap() throws Exception {
 		try (RedisServer server = RedisServer.start()) {
-			run("redis", 100_000, server.port(), true);
+			run("redis", Repetitions.count(20_000, 100_000), server.port(), true);
 			await().until(() -> server.info("db0").isEmpty());
 		}
 	}
 
 	private static void run(String backend, int keys, int port, boolean together) {
 		try (TestJvm program = TestJvm.start(null,
-				List.of(together ? "-Xmx256m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=4"),
+				List.of(together ? "-Xmx" + Repetitions.count(96, 256) + "m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError",
+						"-XX:TieredStopAtLevel=4"),
 				ManyKeysTests.class,
 				List.of(backend, String.valueOf(keys), String.valueOf(port), String.valueOf(together)))) {
 			program.await(Duration.ofSeconds(220), () -> program.output().contains("NOTHING IS LEFT"));

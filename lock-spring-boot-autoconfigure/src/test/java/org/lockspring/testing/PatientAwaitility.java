@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Lets {@code await()} wait for a minute. Awaitility's own limit of 10 seconds is short
- * for four processes of tests that share two processors. Only a test that fails waits
+ * for five processes of tests that share two processors. Only a test that fails waits
  * longer because of this. A minute exceeds the default ttl: see {@link LongTtl}.
  */
 public final class PatientAwaitility implements BeforeAllCallback {

@@ -20,6 +20,7 @@ import org.lockspring.testing.FreePorts;
 import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RedisServers;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.TestServers;
 import org.lockspring.testing.UsesServer;
 
@@ -27,6 +28,7 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
  * One application in two JVMs, with a released jar and with the current library, on the
@@ -45,6 +47,8 @@ class RollingUpgradeTests {
 	static final List<Release> SINCE_SECOND = Release.since(2);
 
 	static final List<Release> SINCE_FOURTH = Release.since(4);
+
+	private static final String ONE_DATABASE = "Only a full run has each backend on both databases";
 
 	private static final int TRANSFERS = 10;
 
@@ -112,12 +116,14 @@ class RollingUpgradeTests {
 	@FieldSource("NEWEST_OR_ALL")
 	@UsesServer("mariadb")
 	void jdbcOnMariaDb(Release release) throws IOException {
+		assumeTrue(Repetitions.isFull(), ONE_DATABASE);
 		upgrade(release, LedgerDatabase.mariaDb(), "jdbc");
 	}
 
 	@ParameterizedTest
 	@FieldSource("SINCE_SECOND")
 	void transactionOnPostgres(Release release) throws IOException {
+		assumeTrue(Repetitions.isFull(), ONE_DATABASE);
 		upgrade(release, LedgerDatabase.postgres(), "transaction");
 	}
 
