@@ -4,6 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import jakarta.persistence.EntityManagerFactory;
 import org.apache.commons.logging.LogFactory;
@@ -72,6 +73,7 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -300,7 +302,10 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 
 		@Bean
 		JdbcIsolationProbe distributedLockIsolationProbe() {
-			return new JdbcIsolationProbe();
+			boolean hibernate = Stream
+				.of("org.springframework.orm.jpa.EntityManagerHolder", "org.hibernate.engine.spi.SessionImplementor")
+				.allMatch((type) -> ClassUtils.isPresent(type, Replicas.class.getClassLoader()));
+			return new JdbcIsolationProbe(() -> hibernate && HibernateConnections.areTaken());
 		}
 
 	}

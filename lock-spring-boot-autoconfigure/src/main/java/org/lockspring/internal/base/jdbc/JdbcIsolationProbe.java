@@ -6,19 +6,35 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
+import java.util.function.BooleanSupplier;
 
 import org.lockspring.internal.base.transaction.IsolationProbe;
 
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.jdbc.datasource.SimpleConnectionHandle;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** Probes JDBC and JPA transactions. It asks each data source once. */
+/**
+ * Probes JDBC and JPA transactions. It asks each data source once, and only on a
+ * connection that a transaction already has.
+ */
 public final class JdbcIsolationProbe implements IsolationProbe {
 
 	private final Map<Object, Boolean> defaults = Collections.synchronizedMap(new WeakHashMap<>());
+
+	private final BooleanSupplier jpaIsConnected;
+
+	/**
+	 * Create a probe.
+	 * @param jpaIsConnected whether the thread's JPA transaction is known to have taken
+	 * its connection
+	 */
+	public JdbcIsolationProbe(BooleanSupplier jpaIsConnected) {
+		this.jpaIsConnected = jpaIsConnected;
+	}
 
 	@Override
 	public boolean mayKeepSnapshot(TransactionExecution transaction) {
@@ -41,6 +57,10 @@ public final class JdbcIsolationProbe implements IsolationProbe {
 		Boolean known = this.defaults.get(dataSource);
 		if (known != null) {
 			return Optional.of(known);
+		}
+		// Any other handle may take a connection from the pool when it is asked for one
+		if (!(holder.getConnectionHandle() instanceof SimpleConnectionHandle) && !this.jpaIsConnected.getAsBoolean()) {
+			return Optional.empty();
 		}
 		Optional<Boolean> found = keepsSnapshot(holder.getConnection());
 		found.ifPresent((keeps) -> this.defaults.put(dataSource, keeps));

@@ -8,7 +8,8 @@ public interface IsolationProbe extends AopInfrastructureBean {
 
 	/**
 	 * Return whether the thread's current transaction may be above READ COMMITTED. Call
-	 * this only right before the commit, because it may use the connection.
+	 * this only right before the commit, because it may use the transaction's connection.
+	 * It never takes one from a pool.
 	 */
 	boolean mayKeepSnapshot(TransactionExecution transaction);
 
