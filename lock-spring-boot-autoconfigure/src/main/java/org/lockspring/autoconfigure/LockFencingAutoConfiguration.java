@@ -123,9 +123,9 @@ public final class LockFencingAutoConfiguration implements AopInfrastructureBean
 	}
 
 	@Bean
-	SuspendedCallers distributedLockSuspendedCallers(BeanFactory beanFactory, DeferredRelease release,
-			TransactionFence fence) {
-		return new SuspendedCallers(beanFactory, release, fence);
+	SuspendedCallers distributedLockSuspendedCallers(BeanFactory beanFactory, List<DeferredRelease> releases,
+			List<TransactionFence> fences) {
+		return new SuspendedCallers(beanFactory, releases, fences);
 	}
 
 	@Bean

@@ -358,11 +358,15 @@ public final class JdbcFencingGuard
 	}
 
 	/**
-	 * Return whether a transaction that can write is open on the data source.
+	 * Return whether a transaction that can write is open on the data source. Inside a
+	 * method with {@code joinTransaction = false}, that of its caller does not count.
 	 */
 	@Override
 	public boolean joinsCurrentTransaction() {
-		return TransactionState.isOpen() && OpenTransaction.canWrite(this.dataSource);
+		// Two managers of one data source can use the same connection
+		return TransactionState.isOpen()
+				&& (!TransactionState.isLeftToCaller(this.dataSource) || OpenTransaction.isCurrent(this.dataSource))
+				&& OpenTransaction.canWrite(this.dataSource);
 	}
 
 	/**

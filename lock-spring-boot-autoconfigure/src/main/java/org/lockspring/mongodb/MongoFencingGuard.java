@@ -241,7 +241,8 @@ public final class MongoFencingGuard implements FencingGuard, BeanFactoryAware, 
 	}
 
 	private boolean isInTransaction() {
-		return TransactionState.isOpen() && MongoDatabaseUtils.isTransactionActive(this.factory);
+		return TransactionState.isOpen() && MongoDatabaseUtils.isTransactionActive(this.factory)
+				&& !TransactionState.isLeftToCaller(this.factory);
 	}
 
 	@Override

@@ -52,6 +52,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -106,6 +107,17 @@ class LockMongoAutoConfigurationTests {
 			.isInstanceOfAny(StaleFencingTokenException.class, LockLostException.class));
 		assertThat(balance()).isEqualTo(10);
 		assertThat(output).doesNotContain("no fencing guard watches");
+	}
+
+	@Test
+	void methodThatDoesNotJoinLeavesNoClaimInItsCallersTransaction() {
+		withTwo(this.runner.withPropertyValues(ENABLED, "lock.fencing.claim-timeout=10s")
+			.withUserConfiguration(Warehouse.class), (application, unused) -> application.transaction(() -> {
+				application.bank().write(1);
+				application.beans().getBean(Warehouse.class).take();
+				application.beans().getBean(Warehouse.class).take();
+			}));
+		assertThat(balance()).isEqualTo(1);
 	}
 
 	private void stallBetweenReadAndTransaction(Application older, Application newer) {
@@ -309,6 +321,20 @@ class LockMongoAutoConfigurationTests {
 			TransactionTemplate template = new TransactionTemplate(manager());
 			template.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 			template.executeWithoutResult((status) -> work.run());
+		}
+
+	}
+
+	static class Warehouse {
+
+		@Bean(defaultCandidate = false)
+		static JdbcTransactionManager stock() {
+			return new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+		}
+
+		@Transactional(transactionManager = "stock", propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "stock", mode = LockMode.CORRECTNESS, joinTransaction = false)
+		public void take() {
 		}
 
 	}

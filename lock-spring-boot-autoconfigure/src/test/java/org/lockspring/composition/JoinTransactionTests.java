@@ -22,12 +22,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
@@ -35,11 +39,14 @@ import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.transaction.DeferredRelease;
+import org.lockspring.transaction.TransactionFence;
 import reactor.core.publisher.Mono;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Primary;
@@ -299,6 +306,49 @@ class JoinTransactionTests {
 		});
 	}
 
+	@Test
+	void methodOfAnotherManagerIsFencedExceptInItsCallersTransaction() {
+		application("memory").withUserConfiguration(TwoManagers.class, Stock.class).run((context) -> {
+			Stock stock = context.getBean(Stock.class);
+			Wallets wallets = context.getBean(Wallets.class);
+			Runnable lose = () -> ((ManagedLease) CurrentLock.lease()).lose(new IllegalStateException("expired"));
+			TransactionTemplate advised = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+			advised.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+			Runnable deposit = () -> advised.executeWithoutResult((status) -> wallets.add(1));
+
+			inTransaction(context, (caller) -> {
+				stock.take(deposit);
+				stock.take(deposit);
+				assertThatExceptionOfType(LockLostException.class).isThrownBy(() -> stock.take(lose));
+				assertThatExceptionOfType(LockLostException.class)
+					.isThrownBy(() -> stock.take(() -> advised.executeWithoutResult((status) -> wallets.add(1, lose))));
+				// Afterwards, a lock claims in the caller's transaction again
+				context.getBean(LockTemplate.class).execute(REQUEST, (lease) -> true);
+				caller.setRollbackOnly();
+			});
+
+			assertThat(wallets.balance()).isEqualTo(102);
+			assertThat(
+					context.getBean(JdbcTemplate.class).queryForList("SELECT resource FROM lock_fence", String.class))
+				.isNotEmpty()
+				.allMatch((resource) -> resource.contains("stock"));
+		});
+	}
+
+	@Test
+	void applicationMayDeclareSeveralFencesAndReleases() {
+		new ApplicationContextRunner()
+			.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class, LockFencingAutoConfiguration.class))
+			.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory")
+			.withBean("ordersFence", TransactionFence.class, () -> new TransactionFence(List::of, true, () -> true))
+			.withBean("stockFence", TransactionFence.class, () -> new TransactionFence(List::of, true, () -> true))
+			.withBean("ordersRelease", DeferredRelease.class)
+			.withBean("stockRelease", DeferredRelease.class)
+			.run((context) -> assertThat(
+					context.getBean(LockTemplate.class).<Boolean, RuntimeException>execute(REQUEST, (lease) -> true))
+				.isTrue());
+	}
+
 	static Stream<Arguments> refusals() {
 		return Stream.of(Arguments.of(Undeclared.class, "Add @Transactional(propagation = REQUIRES_NEW)"),
 				Arguments.of(Required.class, "Add @Transactional(propagation = REQUIRES_NEW)"),
@@ -440,7 +490,22 @@ class JoinTransactionTests {
 
 		@Bean
 		JdbcTransactionManager second() {
-			return new JdbcTransactionManager(ThreadDataSources.database());
+			return new JdbcTransactionManager(ThreadDataSources.database("fence"));
+		}
+
+	}
+
+	static class Stock {
+
+		@Transactional(transactionManager = "second", propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "stock", mode = LockMode.CORRECTNESS, joinTransaction = false)
+		void take(Runnable work) {
+			work.run();
+		}
+
+		@Bean
+		static JdbcFencingGuard secondGuard(@Qualifier("second") JdbcTransactionManager manager) {
+			return new JdbcFencingGuard(manager.getDataSource(), "memory", LongTtl.VALUE, LongTtl.VALUE);
 		}
 
 	}

@@ -2,6 +2,7 @@ package org.lockspring.internal.commit;
 
 import java.lang.reflect.Method;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -10,6 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.base.thread.Memo;
 import org.lockspring.internal.base.transaction.TerminationState;
+import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.internal.base.work.CallerTransactions;
 import org.lockspring.transaction.DeferredRelease;
 import org.lockspring.transaction.TransactionFence;
@@ -38,18 +40,18 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 
 	private final Supplier<Declarations> declarations;
 
-	private final DeferredRelease releases;
+	private final List<DeferredRelease> releases;
 
-	private final TransactionFence fence;
+	private final List<TransactionFence> fences;
 
 	private final Synchronizations synchronizations = new Synchronizations();
 
 	private volatile Predicate<String> candidates = (method) -> false;
 
-	public SuspendedCallers(BeanFactory beanFactory, DeferredRelease releases, TransactionFence fence) {
+	public SuspendedCallers(BeanFactory beanFactory, List<DeferredRelease> releases, List<TransactionFence> fences) {
 		this.declarations = Memo.of(() -> new Declarations(beanFactory));
 		this.releases = releases;
-		this.fence = fence;
+		this.fences = fences;
 	}
 
 	@Override
@@ -63,7 +65,9 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 	@Override
 	public @Nullable Object suspend(Method method, Class<?> type, Collection<String> keys, Call call) throws Throwable {
 		// A re-entry renews the caller's claim, which needs the caller's connection
-		keys.forEach((key) -> this.releases.kept(key).forEach(this.fence::reentering));
+		keys.stream()
+			.flatMap((key) -> this.releases.stream().flatMap((release) -> release.kept(key).stream()))
+			.forEach((lease) -> this.fences.forEach((fence) -> fence.reentering(lease)));
 		PlatformTransactionManager manager = this.declarations.get().manager(method, type);
 		TransactionStatus scope = manager.getTransaction(NO_TRANSACTION);
 		try {
@@ -132,10 +136,12 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 
 		@Nullable Object without(Call call) throws Throwable {
 			SuspendedResourcesHolder suspended = suspend(null);
+			Runnable rejoin = TransactionState.leaveToCaller();
 			try {
 				return call.run();
 			}
 			finally {
+				rejoin.run();
 				resume(null, suspended);
 			}
 		}

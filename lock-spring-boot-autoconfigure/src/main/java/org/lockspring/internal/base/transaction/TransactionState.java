@@ -61,6 +61,9 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	/** {@code null} unless a successor may end the transaction. */
 	private @Nullable TerminationState terminable;
 
+	/** What has stayed bound during a call that must not join this transaction. */
+	private List<Object> callerResources = List.of();
+
 	private TransactionState(@Nullable TransactionStatus status) {
 		this.status = status;
 		this.callbacks = TransactionSynchronizationManager.isSynchronizationActive() ? TransactionCallbacks.search()
@@ -224,6 +227,38 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	 */
 	public static boolean beganAfter(long time) {
 		return current().filter((state) -> state.begin - time > 0).isPresent();
+	}
+
+	// Calls that do not join
+
+	/**
+	 * Note that the resources that are still bound belong to the caller of a method with
+	 * {@code joinTransaction = false}. The method's manager has suspended only its own.
+	 * @return undoes this after the call
+	 */
+	public static Runnable leaveToCaller() {
+		TransactionState caller = innermost();
+		if (caller == null) {
+			return () -> {
+			};
+		}
+		List<Object> before = caller.callerResources;
+		caller.callerResources = List.copyOf(TransactionSynchronizationManager.getResourceMap().values());
+		return () -> caller.callerResources = before;
+	}
+
+	/**
+	 * Return whether the resource that is bound to a key was {@linkplain #leaveToCaller
+	 * left to a caller}. A claim there would outlast its lock, and block the next holder.
+	 */
+	public static boolean isLeftToCaller(Object key) {
+		for (TransactionState state = innermost(); state != null; state = state.outer) {
+			if (state.callerResources.stream()
+				.anyMatch((resource) -> resource.equals(TransactionSynchronizationManager.getResource(key)))) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 	// For TerminationState
