@@ -75,7 +75,7 @@ final class BatchRenewals {
 			if (!misrouted && (ex == null || !RedisFailure.ANSWERED.isIn(ex))) {
 				return inBatch;
 			}
-			return this.commands.afterAnswer(() -> entry(renewal).extend(renewal.ttl())).thenApply((alone) -> {
+			return entry(renewal).extend(renewal.ttl()).thenApply((alone) -> {
 				if (misrouted && alone > 0) {
 					this.sharded = true;
 				}

@@ -1,11 +1,14 @@
 package org.lockspring.redis;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
 
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.masterreplica.StatefulRedisMasterReplicaConnection;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -14,9 +17,12 @@ import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.base.thread.LibraryTimer;
 import org.lockspring.redis.WriteProbe.Result;
 
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.target.EmptyTargetSource;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionProvider;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Tests the application's connections, and opens those again that lead to a replica.
@@ -30,6 +36,9 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionProvid
 final class FactoryConnections {
 
 	private static final Log logger = LogFactory.getLog(FactoryConnections.class);
+
+	/** In a Cluster, the first request to a node also connects to it. */
+	static final Duration FIRST_REQUEST = Duration.ofSeconds(2);
 
 	private final LettuceConnectionFactory factory;
 
@@ -46,6 +55,17 @@ final class FactoryConnections {
 	}
 
 	/**
+	 * Open a connection as the factory does, but never take one from its pool. Blocks,
+	 * and throws if Redis does not accept a connection.
+	 */
+	@SuppressWarnings("unchecked")
+	StatefulConnection<byte[], byte[]> open() {
+		return ((LettuceConnectionProvider) PrivateMember.LETTUCE_CONNECTIONS
+			.get(target(), this.factory.getRequiredNativeClient(), ByteArrayCodec.INSTANCE)
+			.orElseThrow()).getConnection(StatefulConnection.class);
+	}
+
+	/**
 	 * Return whether the connection that a caller gets now accepts writes. If it leads to
 	 * a replica, it is opened again. Blocks.
 	 */
@@ -53,11 +73,12 @@ final class FactoryConnections {
 		try (RedisConnection borrowed = this.factory.getConnection()) {
 			StatefulConnection<?, ?> connection = LettuceProbe.stateful(borrowed);
 			Result result = probe.run(connection, timeout);
-			if (result == Result.REPLICA) {
-				logger.warn("Redis is a replica that accepts no writes. The application's connection is opened again, "
-						+ "because its address may belong to another server now");
+			if (result == Result.REPLICA && isWorthReopening(connection, probe)) {
 				LibraryTimer.execute(() -> reopenReactive(probe));
-				reopen(connection, PrivateMember.LETTUCE_BLOCKING);
+				if (reopen(connection, PrivateMember.LETTUCE_BLOCKING, probe)) {
+					logger.warn("Redis is a replica that accepts no writes. The application's connection is opened "
+							+ "again, because its address may belong to another server now");
+				}
 			}
 			return result == Result.ACCEPTED;
 		}
@@ -67,50 +88,93 @@ final class FactoryConnections {
 		}
 	}
 
-	/** If it leads to the master, a reconnect could execute a write twice. */
+	/**
+	 * Return whether the connection that a caller gets now leads to the same master as a
+	 * new one. A replaced master that wakes up accepts writes until it is demoted.
+	 * Blocks.
+	 */
+	boolean leadToPresentMaster(WriteProbe probe) {
+		try (StatefulConnection<?, ?> fresh = open(); RedisConnection borrowed = this.factory.getConnection()) {
+			return probe.findsSameMasters(fresh, LettuceProbe.stateful(borrowed), FIRST_REQUEST);
+		}
+		catch (RuntimeException ex) {
+			logger.debug("The master of the application's connection to Redis cannot be identified", ex);
+			return false;
+		}
+	}
+
+	/**
+	 * Behind a sharding proxy, one server can be a replica while the others execute
+	 * writes. A reconnect would only make Lettuce repeat those of a shared connection.
+	 */
+	private boolean isWorthReopening(StatefulConnection<?, ?> connection, WriteProbe probe) {
+		if (!reconnects(connection) || !connection.equals(shared())) {
+			return true;
+		}
+		try (StatefulConnection<?, ?> fresh = open()) {
+			return probe.run(fresh, FIRST_REQUEST) == Result.ACCEPTED;
+		}
+	}
+
 	private void reopenReactive(WriteProbe probe) {
 		try {
 			holder(PrivateMember.LETTUCE_REACTIVE).flatMap(FactoryConnections::held)
-				.filter((connection) -> probe.run(connection, connection.getTimeout()) == Result.REPLICA)
-				.ifPresent((connection) -> reopen(connection, PrivateMember.LETTUCE_REACTIVE));
+				.ifPresent((connection) -> reopen(connection, PrivateMember.LETTUCE_REACTIVE, probe));
 		}
 		catch (RuntimeException ex) {
 			logger.debug("The reactive connection to Redis cannot be opened again", ex);
 		}
 	}
 
-	private void reopen(StatefulConnection<?, ?> connection, PrivateMember field) {
-		// A connection that reads from replicas keeps the roles that it found at first
-		if (connection instanceof StatefulRedisConnection<?, ?> single && connection.getOptions().isAutoReconnect()
-				&& !(connection instanceof StatefulRedisMasterReplicaConnection)) {
-			var unused = single.async().quit();
-		}
-		else {
-			holder(field).ifPresent((holder) -> replace(holder, connection));
-		}
+	/**
+	 * Open a connection again if it leads to a replica. On a master, that could repeat or
+	 * fail a write that has been executed.
+	 * @return whether the connection is given up
+	 */
+	private boolean reopen(StatefulConnection<?, ?> connection, PrivateMember field, WriteProbe probe) {
+		BooleanSupplier isReplica = () -> probe.run(connection, connection.getTimeout()) == Result.REPLICA;
+		return reconnects(connection) ? QuitCommand.sendIf(connection, isReplica) : isReplica.getAsBoolean()
+				&& holder(field).map((holder) -> swap(holder, connection, probe)).orElse(false);
+	}
+
+	/** A connection that reads from replicas keeps the roles that it found at first. */
+	private static boolean reconnects(StatefulConnection<?, ?> connection) {
+		return connection instanceof StatefulRedisConnection && connection.getOptions().isAutoReconnect()
+				&& !(connection instanceof StatefulRedisMasterReplicaConnection);
 	}
 
 	/** Do what a reset does, but connect and close without the factory's lock. */
-	private void replace(Object holder, StatefulConnection<?, ?> former) {
+	private boolean swap(Object holder, StatefulConnection<?, ?> former, WriteProbe probe) {
 		var provider = (LettuceConnectionProvider) PrivateMember.LETTUCE_PROVIDER.get(holder).orElseThrow();
-		Lock lock = (Lock) PrivateMember.LETTUCE_LOCK.get(this.factory).orElseThrow();
+		Lock lock = (Lock) PrivateMember.LETTUCE_LOCK.get(target()).orElseThrow();
 		StatefulConnection<?, ?> next = provider.getConnection(StatefulConnection.class);
-		boolean replaced;
+		// A pool may have supplied an idle connection to the same replica
+		boolean swapped = probe.run(next, FIRST_REQUEST) == Result.ACCEPTED;
 		lock.lock();
 		try {
-			replaced = held(holder).filter(former::equals).isPresent();
-			if (replaced) {
+			swapped &= held(holder).filter(former::equals).isPresent();
+			if (swapped) {
 				PrivateMember.LETTUCE_HELD.set(holder, next);
 			}
 		}
 		finally {
 			lock.unlock();
 		}
-		provider.release(replaced ? former : next);
+		provider.release(swapped ? former : next);
+		return swapped;
 	}
 
 	private Optional<Object> holder(PrivateMember field) {
-		return field.get(this.factory);
+		return field.get(target());
+	}
+
+	/** The fields of a proxy are empty, and a refresh can change its target. */
+	private Object target() {
+		Object target = this.factory;
+		while (target instanceof Advised proxy && !(proxy.getTargetSource() instanceof EmptyTargetSource)) {
+			target = ThrowingSupplier.of(() -> Objects.requireNonNull(proxy.getTargetSource().getTarget())).get();
+		}
+		return target;
 	}
 
 	private static Optional<StatefulConnection<?, ?>> held(Object holder) {

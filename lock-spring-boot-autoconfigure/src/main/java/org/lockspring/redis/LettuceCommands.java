@@ -14,6 +14,7 @@ import io.lettuce.core.RedisFuture;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.SetArgs;
 import io.lettuce.core.cluster.api.async.RedisClusterAsyncCommands;
+import io.netty.util.internal.ThreadExecutorMap;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +47,10 @@ final class LettuceCommands extends LockCommands {
 	/** The command timeout, or 0 if Lettuce itself applies one. */
 	private final long timeoutMillis;
 
-	/**
-	 * This field is {@code false} for a pooled connection, which stays open after its
-	 * return to the pool and may then belong to another caller.
-	 */
+	/** Whether the factory has a shared connection, and does not test it for each use. */
 	private final boolean reusable;
+
+	private final boolean pooled;
 
 	private final FactoryConnections application;
 
@@ -73,14 +73,16 @@ final class LettuceCommands extends LockCommands {
 			.map((options) -> options.getTimeoutOptions().isTimeoutCommands())
 			.orElse(false);
 		this.timeoutMillis = timed ? 0 : configuration.getCommandTimeout().toMillis();
-		this.reusable = connectionFactory.getShareNativeConnection() && !connectionFactory.getValidateConnection()
-				&& !(configuration instanceof LettucePoolingClientConfiguration);
+		this.reusable = connectionFactory.getShareNativeConnection() && !connectionFactory.getValidateConnection();
+		this.pooled = configuration instanceof LettucePoolingClientConfiguration;
 	}
 
 	@Override
 	CompletableFuture<Boolean> set(String name, byte[] value, long ttlMillis) {
-		var response = send(name, (commands) -> commands.set(bytes(name), value, SetArgs.Builder.nx().px(ttlMillis)));
-		return (response == null) ? super.set(name, value, ttlMillis) : response.thenApply(Objects::nonNull);
+		return send(name,
+				(commands) -> withTimeout(commands.set(bytes(name), value, SetArgs.Builder.nx().px(ttlMillis)))
+					.thenApply(Objects::nonNull),
+				() -> super.set(name, value, ttlMillis));
 	}
 
 	@Override
@@ -89,35 +91,41 @@ final class LettuceCommands extends LockCommands {
 		ScriptOutputType type = LettuceConverters.toScriptOutputType(ReturnType.fromJavaType(script.getResultType()));
 		byte[][] keysOnly = Arrays.copyOf(keysAndArgs, keys);
 		byte[][] args = Arrays.copyOfRange(keysAndArgs, keys, keysAndArgs.length);
-		CompletableFuture<T> response = send(name,
-				(commands) -> known ? commands.evalsha(script.getSha1(), type, keysOnly, args)
-						: commands.eval(script.getScriptAsString(), type, keysOnly, args));
-		return (response == null) ? super.evaluate(name, script, known, keys, keysAndArgs) : response;
+		return send(name,
+				(commands) -> withTimeout(known ? commands.<T>evalsha(script.getSha1(), type, keysOnly, args)
+						: commands.<T>eval(script.getScriptAsString(), type, keysOnly, args)),
+				() -> super.evaluate(name, script, known, keys, keysAndArgs));
 	}
 
 	/**
 	 * Send a request on the spare or the shared connection.
-	 * @return {@code null} if each request needs a connection of its own
+	 * @param unshared sends it if each request needs a connection of its own
 	 */
-	private <T extends @Nullable Object> @Nullable CompletableFuture<T> send(String name,
-			Function<RedisClusterAsyncCommands<byte[], byte[]>, RedisFuture<T>> request) {
-		CompletableFuture<T> response = this.spare.send(name, (commands) -> withTimeout(request.apply(commands)));
-		return (response == null && this.connectionFactory.getShareNativeConnection())
-				? withTimeout(request.apply(sharedCommands())) : response;
+	private <T> CompletableFuture<T> send(String name,
+			Function<RedisClusterAsyncCommands<byte[], byte[]>, CompletableFuture<T>> request,
+			Supplier<CompletableFuture<T>> unshared) {
+		return this.spare.send(name, request, () -> {
+			RedisClusterAsyncCommands<byte[], byte[]> last = this.shared;
+			if (last != null && isCurrent(last)) {
+				return request.apply(last);
+			}
+			return outsideEventLoop(this.connectionFactory.getShareNativeConnection()
+					? () -> request.apply(sharedCommands()) : unshared);
+		});
+	}
+
+	/**
+	 * An event loop must not ask the factory, which holds its lock while it connects or
+	 * sends a PING, and waits for an event loop.
+	 */
+	private static <T> CompletableFuture<T> outsideEventLoop(Supplier<CompletableFuture<T>> command) {
+		return (ThreadExecutorMap.currentExecutor() == null) ? command.get()
+				: CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get, LibraryTimer::execute);
 	}
 
 	private <T extends @Nullable Object> CompletableFuture<T> withTimeout(RedisFuture<T> answer) {
 		CompletableFuture<T> future = answer.toCompletableFuture();
 		return (this.timeoutMillis > 0) ? Timeouts.limit(future, Duration.ofMillis(this.timeoutMillis)) : future;
-	}
-
-	/** The factory may connect or send a PING, which its own event loop cannot await. */
-	@Override
-	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
-		boolean mayBlock = this.reusable ? !isOpen(this.shared) : this.connectionFactory.getValidateConnection();
-		return (mayBlock && !this.spare.isInUse())
-				? CompletableFuture.completedFuture(command).thenComposeAsync(Supplier::get, LibraryTimer::execute)
-				: command.get();
 	}
 
 	@Override
@@ -127,8 +135,10 @@ final class LettuceCommands extends LockCommands {
 		});
 	}
 
-	private static boolean isOpen(@Nullable RedisClusterAsyncCommands<byte[], byte[]> commands) {
-		return commands instanceof AbstractRedisAsyncCommands<byte[], byte[]> known && known.getConnection().isOpen();
+	/** A reset returns a connection to the pool, where another caller may take it. */
+	private boolean isCurrent(RedisClusterAsyncCommands<byte[], byte[]> commands) {
+		return commands instanceof AbstractRedisAsyncCommands<byte[], byte[]> known && known.getConnection().isOpen()
+				&& (!this.pooled || known.getConnection().equals(this.application.shared()));
 	}
 
 	/**
@@ -137,10 +147,6 @@ final class LettuceCommands extends LockCommands {
 	 */
 	@SuppressWarnings("unchecked")
 	private RedisClusterAsyncCommands<byte[], byte[]> sharedCommands() {
-		RedisClusterAsyncCommands<byte[], byte[]> last = this.shared;
-		if (last != null && isOpen(last)) {
-			return last;
-		}
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {
 			RedisClusterAsyncCommands<byte[], byte[]> current = (RedisClusterAsyncCommands<byte[], byte[]>) connection
 				.getNativeConnection();

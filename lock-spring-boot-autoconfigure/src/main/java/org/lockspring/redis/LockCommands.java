@@ -96,17 +96,12 @@ class LockCommands {
 		String name = keysAndArgs[0];
 		CompletableFuture<T> answer = untilMigrated(name, () -> evaluate(name, script, known, keys, bytes), pause)
 			.exceptionallyCompose((ex) -> RedisFailure.UNKNOWN_SCRIPT.isIn(ex)
-					? afterAnswer(() -> untilMigrated(name, () -> evaluate(name, script, false, keys, bytes), pause))
+					? untilMigrated(name, () -> evaluate(name, script, false, keys, bytes), pause)
 					: CompletableFuture.failedFuture(ex));
 		return known ? answer : answer.thenApply((result) -> {
 			this.cached.add(script);
 			return result;
 		});
-	}
-
-	/** Send a command from the thread that has received the answer to an earlier one. */
-	<T> CompletableFuture<T> afterAnswer(Supplier<CompletableFuture<T>> command) {
-		return command.get();
 	}
 
 	/**

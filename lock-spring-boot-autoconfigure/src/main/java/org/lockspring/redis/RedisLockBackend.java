@@ -114,7 +114,7 @@ public final class RedisLockBackend
 			.handle((set, ex) -> (ex != null) ? failed(attempt, ex) : set ? granted(attempt, null) : null)
 			// The lock is busy, or the client has repeated a SET that had succeeded
 			.thenCompose((acquisition) -> (acquisition != null) ? CompletableFuture.completedFuture(acquisition)
-					: this.commands.afterAnswer(() -> acquire(attempt, "")));
+					: acquire(attempt, ""));
 	}
 
 	@Override

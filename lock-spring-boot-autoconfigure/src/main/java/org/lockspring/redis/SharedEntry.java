@@ -56,8 +56,7 @@ record SharedEntry(LockCommands commands, ReleaseChannels channels, LockAttempt 
 	}
 
 	private CompletableFuture<Long> renewIfHeld(long found, RedisScript<Long> script, String key, Duration ttl) {
-		return (found > 0)
-				? this.commands.afterAnswer(() -> this.commands.run(script, 1, key, this.attempt.owner(), millis(ttl)))
+		return (found > 0) ? this.commands.run(script, 1, key, this.attempt.owner(), millis(ttl))
 				: CompletableFuture.completedFuture(found);
 	}
 

@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.RedisChannelHandler;
@@ -16,22 +17,20 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
 import io.lettuce.core.cluster.api.async.RedisClusterAsyncCommands;
-import io.lettuce.core.codec.ByteArrayCodec;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.base.thread.LibraryTimer;
 import org.lockspring.redis.WriteProbe.Result;
 
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionProvider;
+import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
 import org.springframework.util.ClassUtils;
 
 /**
  * The connection that the locks use while the application's does not work. They return as
- * soon as that one accepts a write, or the factory has given it up, perhaps for another
- * server.
+ * soon as that one leads to the present master, or the factory has replaced it with a new
+ * one.
  */
 final class SpareConnection {
 
@@ -39,9 +38,6 @@ final class SpareConnection {
 
 	/** If this is too short, the only cost is a needless connection. */
 	private static final Duration SILENCE = Duration.ofMillis(250);
-
-	/** In a Cluster, the first request to a node also connects to it. */
-	private static final Duration FIRST_REQUEST = Duration.ofSeconds(2);
 
 	private static final long PROBE_INTERVAL = Duration.ofSeconds(1).toNanos();
 
@@ -70,32 +66,32 @@ final class SpareConnection {
 		this.closed = ClassUtils.getUserClass(factory) != LettuceConnectionFactory.class;
 	}
 
-	/** Return whether the locks get by without the factory. */
-	boolean isInUse() {
-		Open current = this.open;
-		return current != null && current.isInUse();
-	}
-
 	/**
-	 * Send a request about a lock, unless it belongs on a connection of the factory.
-	 * @return {@code null} in that case
+	 * Send a request about a lock, on this connection if the locks use it.
+	 * @param usual sends the request on a connection of the factory
 	 */
-	<T extends @Nullable Object> @Nullable CompletableFuture<T> send(String name,
-			Function<RedisClusterAsyncCommands<byte[], byte[]>, CompletableFuture<T>> request) {
+	<T> CompletableFuture<T> send(String name,
+			Function<RedisClusterAsyncCommands<byte[], byte[]>, CompletableFuture<T>> request,
+			Supplier<CompletableFuture<T>> usual) {
 		Open current = this.open;
-		if (current == null || !current.serves(name)) {
-			return null;
+		if (current == null) {
+			return usual.get();
 		}
-		CompletableFuture<T> response = request.apply(current.commands);
-		current.underWay.put(name, response);
-		return response.whenComplete((result, ex) -> current.underWay.remove(name, response));
+		if (current.isInUse()) {
+			return current.track(name, request.apply(current.commands));
+		}
+		// A caller does not wait for its release, which its next acquisition must not
+		// overtake. It cannot follow on this connection, whose master may have been
+		// replaced
+		CompletableFuture<?> earlier = current.underWay.get(name);
+		return (earlier == null || current.isClosed() || !current.followsFactory()) ? usual.get()
+				: current.track(name, earlier.handle((result, ex) -> usual).thenCompose(Supplier::get));
 	}
 
 	/**
 	 * Move to a new connection if that passes a probe, and the present one still fails
 	 * it. Blocks, and throws if Redis does not accept a connection.
 	 */
-	@SuppressWarnings("unchecked")
 	void replace(WriteProbe probe) {
 		if (this.closed) {
 			return;
@@ -106,11 +102,10 @@ final class SpareConnection {
 		}
 		// Read first: after a later reset, the new connection may lead to a former server
 		StatefulConnection<?, ?> abandoned = this.application.shared();
-		StatefulConnection<byte[], byte[]> connection = ((LettuceConnectionProvider) PrivateMember.LETTUCE_CONNECTIONS
-			.get(this.factory, client, ByteArrayCodec.INSTANCE)
-			.orElseThrow()).getConnection(StatefulConnection.class);
+		StatefulConnection<byte[], byte[]> connection = this.application.open();
 		Open next = new Open(client, abandoned, connection, probe);
-		if (probe.run(connection, FIRST_REQUEST) != Result.ACCEPTED || presentAccepts(probe) || !use(next)) {
+		if (probe.run(connection, FactoryConnections.FIRST_REQUEST) != Result.ACCEPTED || presentAccepts(probe)
+				|| !use(next)) {
 			next.close();
 		}
 	}
@@ -168,7 +163,8 @@ final class SpareConnection {
 	private boolean applicationWorks(Open current) {
 		// In a Cluster, each further silent node would fail a call
 		WriteProbe probe = current.probe.ofAllMasters(current.connection);
-		current.passed = this.application.accept(probe, current.connection.getTimeout()) ? current.passed + 1 : 0;
+		current.passed = (this.application.accept(probe, current.connection.getTimeout())
+				&& this.application.leadToPresentMaster(probe)) ? current.passed + 1 : 0;
 		return current.passed >= (this.factory.getShareNativeConnection() ? 1 : PROBES_OF_A_POOL);
 	}
 
@@ -215,7 +211,7 @@ final class SpareConnection {
 		private final WriteProbe probe;
 
 		/** The latest request about each lock, until its response. */
-		private final Map<String, Future<?>> underWay = new ConcurrentHashMap<>();
+		private final Map<String, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
 
 		/** The successful probes in a row. Only one probe runs at a time. */
 		private int passed;
@@ -237,19 +233,20 @@ final class SpareConnection {
 			return !this.retired && followsFactory();
 		}
 
-		/**
-		 * A caller does not wait for its release. On another connection, its next
-		 * acquisition could overtake that release, and find the lock busy.
-		 */
-		boolean serves(String name) {
-			return (!this.retired || (this.underWay.containsKey(name) && !isClosed())) && followsFactory();
+		<T> CompletableFuture<T> track(String name, CompletableFuture<T> response) {
+			this.underWay.put(name, response);
+			return response.whenComplete((result, ex) -> this.underWay.remove(name, response));
 		}
 
-		/** A factory that stops closes its client, and with it this connection. */
+		/**
+		 * A factory that stops closes its client, and with it this connection. With a
+		 * pool, a reset yields an old connection, which may lead to a former master.
+		 */
 		boolean followsFactory() {
 			LettuceConnectionFactory owner = SpareConnection.this.factory;
 			return owner.isRunning() && this.client.equals(owner.getNativeClient())
-					&& Objects.equals(this.abandoned, SpareConnection.this.application.shared());
+					&& (owner.getClientConfiguration() instanceof LettucePoolingClientConfiguration
+							|| Objects.equals(this.abandoned, SpareConnection.this.application.shared()));
 		}
 
 		boolean isClosed() {

@@ -5,12 +5,14 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.cluster.SlotHash;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
 import io.lettuce.core.codec.StringCodec;
 import io.lettuce.core.output.IntegerOutput;
+import io.lettuce.core.output.StatusOutput;
 import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
@@ -55,31 +57,53 @@ record WriteProbe(List<String> keys) {
 	 * @param timeout zero for none, as in Lettuce
 	 */
 	Result run(StatefulConnection<?, ?> connection, Duration timeout) {
-		List<CompletableFuture<Long>> sent = this.keys.stream().map((key) -> delete(connection, key)).toList();
 		try {
-			Timeouts.join(CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new)),
-					timeout.isZero() ? Duration.ofMillis(Long.MAX_VALUE) : timeout);
+			send(connection, this.keys.stream().map(WriteProbe::delete), timeout);
 			return Result.ACCEPTED;
 		}
 		catch (RuntimeException ex) {
-			// Lettuce does not resend a cancelled command
-			sent.forEach((command) -> command.cancel(false));
 			return RedisFailure.READ_ONLY.isIn(ex) ? Result.REPLICA : Result.FAILED;
 		}
 	}
 
+	/**
+	 * Return whether two connections lead to the same masters: one writes short-lived
+	 * keys, and the other must delete them. Throws if a command fails.
+	 */
+	boolean findsSameMasters(StatefulConnection<?, ?> writer, StatefulConnection<?, ?> deleter, Duration timeout) {
+		// A former master may still have the keys of an earlier attempt
+		String attempt = "-" + UUID.randomUUID();
+		List<String> unique = this.keys.stream().map((key) -> key + attempt).toList();
+		send(writer, unique.stream().map((key) -> set(key, timeout.multipliedBy(2))), timeout);
+		return !send(deleter, unique.stream().map(WriteProbe::delete), timeout).contains(0L);
+	}
+
+	private static Command<String, String, Long> delete(String key) {
+		return new Command<>(CommandType.DEL, new IntegerOutput<>(StringCodec.UTF8),
+				new CommandArgs<>(StringCodec.UTF8).addKey(key));
+	}
+
+	private static Command<String, String, String> set(String key, Duration ttl) {
+		return new Command<>(CommandType.SET, new StatusOutput<>(StringCodec.UTF8),
+				new CommandArgs<>(StringCodec.UTF8).addKey(key).addValue("").add("PX").add(ttl.toMillis()));
+	}
+
 	/** A command brings its codec, so that of the connection does not matter. */
 	@SuppressWarnings("unchecked")
-	private static CompletableFuture<Long> delete(StatefulConnection<?, ?> connection, String key) {
-		AsyncCommand<String, String, Long> command = new AsyncCommand<>(new Command<>(CommandType.DEL,
-				new IntegerOutput<>(StringCodec.UTF8), new CommandArgs<>(StringCodec.UTF8).addKey(key)));
+	private static <T> List<T> send(StatefulConnection<?, ?> connection, Stream<Command<String, String, T>> commands,
+			Duration timeout) {
+		List<AsyncCommand<String, String, T>> sent = commands.map(AsyncCommand::new).toList();
 		try {
-			((StatefulConnection<String, String>) connection).dispatch(command);
+			sent.forEach(((StatefulConnection<String, String>) connection)::dispatch);
+			Timeouts.join(CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new)),
+					timeout.isZero() ? Duration.ofMillis(Long.MAX_VALUE) : timeout);
+			return sent.stream().map(CompletableFuture::join).toList();
 		}
 		catch (RuntimeException ex) {
-			command.completeExceptionally(ex);
+			// Lettuce does not resend a cancelled command
+			sent.forEach((command) -> command.cancel(false));
+			throw ex;
 		}
-		return command;
 	}
 
 	enum Result {

@@ -6,18 +6,25 @@ import java.util.function.Consumer;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
 import org.apache.commons.pool2.impl.GenericObjectPoolConfig;
+import org.lockspring.LockMode;
+import org.lockspring.backend.LockAttempt;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 
+import org.springframework.aop.scope.ScopedProxyFactoryBean;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration.LettuceClientConfigurationBuilder;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
+import org.springframework.data.redis.core.RedisCallback;
+import org.springframework.data.redis.core.StringRedisTemplate;
 
 import static org.awaitility.Awaitility.await;
 
@@ -25,6 +32,10 @@ import static org.awaitility.Awaitility.await;
 abstract class LettuceFixture extends OutageFixture {
 
 	static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+	static final String LEFT = "so the locks use their own";
+
+	static final String RETURNED = "The locks use the application's connection to Redis again";
 
 	RedisLockBackend backend(LettuceConnectionFactory factory) {
 		return closeAtTheEnd(new RedisLockBackend(factory, Duration.ofHours(1), "the relay"));
@@ -71,6 +82,26 @@ abstract class LettuceFixture extends OutageFixture {
 		factory.start();
 		closeAtTheEnd(factory::destroy);
 		return factory;
+	}
+
+	/** Return the proxy that a bean with a scope gets. */
+	static LettuceConnectionFactory scoped(LettuceConnectionFactory target) {
+		DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+		beans.registerSingleton("target", target);
+		ScopedProxyFactoryBean proxy = new ScopedProxyFactoryBean();
+		proxy.setTargetBeanName("target");
+		proxy.setBeanFactory(beans);
+		return (LettuceConnectionFactory) proxy.getObject();
+	}
+
+	/** Use a connection beside the shared one. A pool then keeps it. */
+	static void pipeline(LettuceConnectionFactory factory) {
+		new StringRedisTemplate(factory)
+			.executePipelined((RedisCallback<?>) (connection) -> connection.keyCommands().del(new byte[1]));
+	}
+
+	LockAttempt attempt(String owner) {
+		return new LockAttempt(name("job"), owner, LockMode.EFFICIENCY, LongTtl.VALUE, "'job'");
 	}
 
 	/**

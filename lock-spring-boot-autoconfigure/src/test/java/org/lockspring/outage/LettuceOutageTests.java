@@ -1,7 +1,9 @@
 package org.lockspring.outage;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
@@ -11,8 +13,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.Acquisition;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.redis.RedisLockBackend;
+import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisSentinel;
@@ -24,6 +28,7 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.context.ApplicationContext;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.util.StringUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -70,6 +75,32 @@ class LettuceOutageTests extends LettuceFixture {
 			}
 			failOver(relay, servers.server(i), servers.server(i + 1));
 			assertThat(recover(locks)).isPositive();
+		}
+	}
+
+	/** A thread that connects holds that lock, and waits for an event loop. */
+	@ParameterizedTest
+	@EnumSource(names = { "PLAIN", "POOLED", "VALIDATED" })
+	void eventLoopDoesNotWaitForTheFactorysLock(Setup setup) {
+		FaultProxy relay = closeAtTheEnd(FaultProxy.to(RedisServer.shared()));
+		LettuceConnectionFactory factory = factory(setup, relay.port(),
+				(client) -> client.commandTimeout(Duration.ofSeconds(20)));
+		RedisLockBackend backend = backend(factory);
+		Entries.granted(backend, attempt("holder"));
+		Lock lock = (Lock) ReflectionTestUtils.getField(factory, "lock");
+		try (RedisConnection application = factory.getConnection()) {
+			relay.onlyRequestsWith(name("job")).holdRequests();
+			// A second request follows the response to this one
+			CompletableFuture<Acquisition> rival = backend.acquire(attempt("rival")).toCompletableFuture();
+			lock.lock();
+			try {
+				relay.releaseRequests();
+				assertThat(application.ping()).isEqualTo("PONG");
+			}
+			finally {
+				lock.unlock();
+			}
+			assertThat(rival.join()).isInstanceOf(Acquisition.Busy.class);
 		}
 	}
 

@@ -16,17 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.FaultProxy;
-import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.RedisServers;
@@ -50,10 +47,6 @@ import static org.awaitility.Awaitility.await;
 @UsesServer("redis")
 @ExtendWith(OutputCaptureExtension.class)
 class SpareConnectionTests extends LettuceFixture {
-
-	private static final String LEFT = "so the locks use their own";
-
-	private static final String RETURNED = "The locks use the application's connection to Redis again";
 
 	/** Longer than the interval of the probes. */
 	private static final Duration QUIET = Duration.ofMillis(1500);
@@ -181,8 +174,18 @@ class SpareConnectionTests extends LettuceFixture {
 		assertThat(second.join()).isInstanceOf(Acquisition.Granted.class);
 	}
 
-	private LockAttempt attempt(String owner) {
-		return new LockAttempt(name("job"), owner, LockMode.EFFICIENCY, LongTtl.VALUE, "'job'");
+	@Test
+	void locksLeaveAConnectionToAFullServerAndReturnWhenItHasMemory(CapturedOutput output) {
+		RedisServer server = closeAtTheEnd(RedisServer.start());
+		FaultProxy relay = closeAtTheEnd(FaultProxy.to(server));
+		LockTemplate locks = locks(backend(factory(Setup.PLAIN, relay.port())));
+		server.command("CONFIG", "SET", "maxmemory", "1");
+		relay.silence();
+		await().ignoreException(LockUnavailableException.class).until(() -> locks.findHolder("job").isEmpty());
+		relay.heal();
+		await().during(QUIET).untilAsserted(() -> assertThat(output).doesNotContain(RETURNED));
+		server.command("CONFIG", "SET", "maxmemory", "0");
+		await().untilAsserted(() -> assertThat(relay.connections()).isOne());
 	}
 
 	@Test

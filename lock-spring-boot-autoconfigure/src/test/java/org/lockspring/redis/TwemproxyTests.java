@@ -20,6 +20,7 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.protocol.ProtocolVersion;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -127,6 +128,23 @@ class TwemproxyTests {
 		return factory;
 	}
 
+	private static AtomicInteger countDisconnects(RedisConnectionFactory factory) {
+		AtomicInteger disconnects = new AtomicInteger();
+		try (RedisConnection connection = factory.getConnection()) {
+			if (connection.getNativeConnection() instanceof AbstractRedisAsyncCommands<?, ?> shared) {
+				shared.getConnection().addListener(new RedisConnectionStateListener() {
+
+					@Override
+					public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
+						disconnects.incrementAndGet();
+					}
+
+				});
+			}
+		}
+		return disconnects;
+	}
+
 	@AfterEach
 	void close() {
 		this.process.close();
@@ -165,6 +183,29 @@ class TwemproxyTests {
 		}
 	}
 
+	/** A reconnect would not help, and could repeat the writes to the other server. */
+	@Test
+	void serverThatIsAReplicaDoesNotCostTheApplicationItsConnection() {
+		start(RedisDriver.LETTUCE, true);
+		acquireOnBothServers();
+		RedisServer replica = this.proxy.serverOf(name(0));
+		String healthy = name(IntStream.range(0, 16)
+			.filter((i) -> !this.proxy.serverOf(name(i)).equals(replica))
+			.findFirst()
+			.orElseThrow());
+		AtomicInteger disconnects = countDisconnects(this.redis.getConnectionFactory());
+		replica.command("REPLICAOF", "127.0.0.1", String.valueOf(this.proxy.serverOf(healthy).port()));
+
+		// Until two rounds of probes have been refused
+		await().until(() -> {
+			assertThat(this.backend.raiseToken(name(0), 1)).failsWithin(TIMEOUT);
+			assertThat(disconnects).hasValue(0);
+			return replica.info("cmdstat_del").matches(".*rejected_calls=([4-9]|\\d\\d+),.*");
+		});
+
+		assertThat(this.redis.delete(healthy)).isTrue();
+	}
+
 	@ParameterizedTest
 	@MethodSource("setups")
 	void raisedCounterIsTheOneThatTheLockUses(RedisDriver driver, boolean hashTag) {
@@ -181,19 +222,7 @@ class TwemproxyTests {
 	void checksLeaveTheApplicationsConnectionAlone(RedisDriver driver, boolean wrapped) {
 		start(driver, true);
 		RedisConnectionFactory factory = this.process.connections();
-		AtomicInteger disconnects = new AtomicInteger();
-		try (RedisConnection connection = factory.getConnection()) {
-			if (connection.getNativeConnection() instanceof AbstractRedisAsyncCommands<?, ?> shared) {
-				shared.getConnection().addListener(new RedisConnectionStateListener() {
-
-					@Override
-					public void onRedisDisconnected(RedisChannelHandler<?, ?> handler) {
-						disconnects.incrementAndGet();
-					}
-
-				});
-			}
-		}
+		AtomicInteger disconnects = countDisconnects(factory);
 		try (RedisLockBackend checked = new RedisLockBackend(wrapped ? new UnboundConnectionFactory(factory) : factory,
 				Duration.ofDays(7), "proxy")) {
 			assertThat(checked.assumptions(LockMode.EFFICIENCY)).anyMatch((each) -> each.evidence().contains("proxy"));

@@ -3,6 +3,7 @@ package org.lockspring.testing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -14,6 +15,9 @@ public final class RedisSentinel implements AutoCloseable {
 	public static final String MASTER_NAME = "mymaster";
 
 	private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+	/** An hour, in milliseconds. */
+	private static final String NEVER = "3600000";
 
 	private final RedisServer first;
 
@@ -32,10 +36,18 @@ public final class RedisSentinel implements AutoCloseable {
 	 * @return a sentinel that knows the replica, which is in sync
 	 */
 	public static RedisSentinel start() {
+		return start((sentinel) -> {
+		});
+	}
+
+	private static RedisSentinel start(Consumer<RedisServer> settings) {
 		RedisServer first = RedisServer.start();
-		RedisServer second = RedisServer.start("replicaof " + first.host() + " " + first.port());
+		RedisServer second = RedisServer.start();
+		// Not in its configuration, which would undo a promotion at the next restart
+		second.command("REPLICAOF", first.host(), String.valueOf(first.port()));
 		RedisSentinel started = new RedisSentinel(first, second, watch(first));
 		try {
+			settings.accept(started.sentinel);
 			started.lookOften();
 			started.awaitReplica();
 			return started;
@@ -44,6 +56,18 @@ public final class RedisSentinel implements AutoCloseable {
 			started.close();
 			throw ex;
 		}
+	}
+
+	/**
+	 * Start the three servers, with a sentinel that changes roles only on demand. It
+	 * needs Redis 7.
+	 */
+	public static RedisSentinel startManual() {
+		return start((sentinel) -> {
+			sentinel.command("SENTINEL", "SET", MASTER_NAME, "down-after-milliseconds", NEVER, "failover-timeout",
+					NEVER);
+			sentinel.command("SENTINEL", "DEBUG", "PUBLISH-PERIOD", NEVER, "TILT-TRIGGER", NEVER);
+		});
 	}
 
 	private static RedisServer watch(RedisServer master) {
@@ -110,6 +134,12 @@ public final class RedisSentinel implements AutoCloseable {
 	 * master follows.
 	 */
 	public void failover() {
+		promoteReplica();
+		awaitReplica();
+	}
+
+	/** Make the replica the master, even if the former one does not respond. */
+	public void promoteReplica() {
 		RedisServer next = replica();
 		this.sentinel.await(TIMEOUT, () -> {
 			try {
@@ -121,7 +151,14 @@ public final class RedisSentinel implements AutoCloseable {
 			}
 		});
 		awaitMaster(next);
+	}
+
+	/** Let a {@linkplain #startManual manual} sentinel reconfigure the former master. */
+	public void demoteFormerMaster() {
+		// It waits for four of these periods
+		this.sentinel.command("SENTINEL", "DEBUG", "PUBLISH-PERIOD", "100");
 		awaitReplica();
+		this.sentinel.command("SENTINEL", "DEBUG", "PUBLISH-PERIOD", NEVER);
 	}
 
 	/**
