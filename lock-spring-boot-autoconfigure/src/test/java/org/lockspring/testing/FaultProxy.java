@@ -148,6 +148,15 @@ public final class FaultProxy implements AutoCloseable {
 	}
 
 	/**
+	 * From now on, close a connection as soon as it has passed on a request with this
+	 * text. Replies that are still due get lost, as when a server closes a socket with
+	 * unread requests. {@link #heal()} does not end this.
+	 */
+	public void resetAfter(String text) {
+		this.faults.resetAfter((request) -> new String(request, StandardCharsets.UTF_8).contains(text));
+	}
+
+	/**
 	 * Delay every reply.
 	 * @param delay how long; zero ends the delay
 	 */

@@ -11,6 +11,8 @@ final class Faults {
 
 	private Predicate<byte[]> affected = (request) -> true;
 
+	private Predicate<byte[]> last = (request) -> false;
+
 	private int toSwallow;
 
 	private int toCut;
@@ -36,6 +38,14 @@ final class Faults {
 
 	synchronized void only(Predicate<byte[]> requests) {
 		this.affected = requests;
+	}
+
+	synchronized void resetAfter(Predicate<byte[]> requests) {
+		this.last = requests;
+	}
+
+	synchronized boolean resets(byte[] request) {
+		return this.last.test(request);
 	}
 
 	synchronized void swallow(int replies) {

@@ -89,6 +89,9 @@ final class ProxiedConnection {
 				return;
 			}
 			upstream.getOutputStream().write(request);
+			if (this.faults.resets(request)) {
+				return;
+			}
 			length = this.client.getInputStream().read(buffer);
 		}
 	}
