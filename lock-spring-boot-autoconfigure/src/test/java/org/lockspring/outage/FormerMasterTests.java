@@ -99,11 +99,11 @@ class FormerMasterTests extends LettuceFixture {
 		recover(locks);
 
 		former.holdRequests();
-		var unused = backend.acquire(attempt("first"));
+		var unused = backend.withdraw(attempt("first"));
 		relay.retarget(servers.server(1).port());
 		relay.heal();
 		await().untilAsserted(() -> assertThat(output).contains(RETURNED));
-		CompletableFuture<Acquisition> second = backend.acquire(attempt("first")).toCompletableFuture();
+		CompletableFuture<Acquisition> second = backend.acquire(attempt("second")).toCompletableFuture();
 		former.releaseRequests();
 
 		assertThat(second.join()).isInstanceOf(Acquisition.Busy.class);
