@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
@@ -137,11 +136,10 @@ final class FailoverInstance implements AutoCloseable {
 	}
 
 	private void repeat(Runnable work, Semaphore hurry, long pauseMillis) {
-		BooleanSupplier pause = ThrowingSupplier.of(() -> hurry.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS))::get;
 		CheckedThread thread = new CheckedThread(() -> {
 			while (this.running) {
 				work.run();
-				pause.getAsBoolean();
+				var unused = ThrowingSupplier.of(() -> hurry.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS)).get();
 			}
 		});
 		this.threads.add(thread);
