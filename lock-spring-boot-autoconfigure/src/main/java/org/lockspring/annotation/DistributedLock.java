@@ -217,7 +217,8 @@ public @interface DistributedLock {
 	 * lock is released. The lock therefore does not protect what the caller does later,
 	 * and the caller's rollback does not undo the method. The caller keeps its connection
 	 * while it waits, and the method needs a second one. A key that the caller holds is
-	 * still re-entered.
+	 * still re-entered. A transaction of another manager is not suspended, so the
+	 * method's writes to that manager's database join it, and are not fenced.
 	 * <p>
 	 * {@code false} requires {@code @Transactional(propagation = REQUIRES_NEW)}, and must
 	 * be set on all locks of the method. Startup fails for a reactive or suspending
