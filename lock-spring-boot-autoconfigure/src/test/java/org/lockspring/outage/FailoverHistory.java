@@ -1,5 +1,6 @@
 package org.lockspring.outage;
 
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -99,7 +100,13 @@ final class FailoverHistory {
 		if (term % 2 != 0 || term != term()) {
 			return;
 		}
-		boolean onMaster = owner.equals(this.servers.master().command("GET", name));
+		boolean onMaster;
+		try {
+			onMaster = owner.equals(this.servers.master().command("GET", name));
+		}
+		catch (UncheckedIOException | IllegalStateException ex) {
+			return; // an event has hit that server
+		}
 		if (term != term()) {
 			return;
 		}

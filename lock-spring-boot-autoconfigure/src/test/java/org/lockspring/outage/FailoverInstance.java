@@ -1,6 +1,5 @@
 package org.lockspring.outage;
 
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -162,9 +161,6 @@ final class FailoverInstance implements AutoCloseable {
 		}
 		catch (LockNotAcquiredException | LockUnavailableException ex) {
 			// Whether the locks recover shows in the number of grants
-		}
-		catch (UncheckedIOException ex) {
-			// An event has hit the history's look at the master
 		}
 	}
 

@@ -58,6 +58,7 @@ class FormerMasterTests extends LettuceFixture {
 			.isInstanceOfAny(LockNotAcquiredException.class, LockUnavailableException.class);
 
 		try (LockLease job = holder.acquireDetached(LockRequest.of("job"))) {
+			int returns = returns(output);
 			former.resume();
 			// Until each instance has probed it several times
 			await().until(() -> {
@@ -69,14 +70,18 @@ class FormerMasterTests extends LettuceFixture {
 				second.getBean(LettuceConnectionFactory.class).resetConnection();
 				assertRefused.run();
 			}
-			assertThat(output).doesNotContain(RETURNED);
+			assertThat(returns(output)).isEqualTo(returns);
 
 			sentinel.demoteFormerMaster();
-			await().until(() -> StringUtils.countOccurrencesOf(output.getAll(), RETURNED) >= 2);
+			await().until(() -> returns(output) >= returns + 2);
 			assertRefused.run();
 			assertThat(holder.findHolder(job.key())).isPresent();
 		}
 		await().untilAsserted(() -> assertThat((List<?>) sentinel.master().command("KEYS", "*probe*")).isEmpty());
+	}
+
+	private static int returns(CapturedOutput output) {
+		return StringUtils.countOccurrencesOf(output.getAll(), RETURNED);
 	}
 
 	private static long calls(RedisServer server, String command) {

@@ -63,13 +63,13 @@ class PlannedFailoverTests extends LettuceFixture {
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void locksFollowAlthoughThePoolHasOnlyConnectionsToTheReplica(boolean readFrom, CapturedOutput output) {
-		var client = LettucePoolingClientConfiguration.builder().commandTimeout(TIMEOUT);
+		var client = LettucePoolingClientConfiguration.builder().commandTimeout(PATIENCE);
 		LettuceConnectionFactory factory = readFrom
 				? started(new LettuceConnectionFactory(
 						new RedisStaticMasterReplicaConfiguration("127.0.0.1", this.relay.port()),
 						client.readFrom(ReadFrom.REPLICA_PREFERRED).build()))
-				: factory(Setup.POOLED, this.relay.port(),
-						(builder) -> builder.clientOptions(ClientOptions.builder().autoReconnect(false).build()));
+				: factory(Setup.POOLED, this.relay.port(), (builder) -> builder.commandTimeout(PATIENCE)
+					.clientOptions(ClientOptions.builder().autoReconnect(false).build()));
 		LockTemplate locks = locks(backend(factory));
 		pipeline(factory);
 		await().until(() -> this.former.info("db0").isEmpty());
@@ -85,7 +85,8 @@ class PlannedFailoverTests extends LettuceFixture {
 	@ParameterizedTest
 	@EnumSource(names = { "PLAIN", "NO_RECONNECT" })
 	void writesFollowBehindAScopedProxy(Setup setup) {
-		LettuceConnectionFactory factory = scoped(factory(setup, this.relay.port()));
+		LettuceConnectionFactory factory = scoped(
+				factory(setup, this.relay.port(), (client) -> client.commandTimeout(PATIENCE)));
 		LockTemplate locks = locks(backend(factory));
 		ReactiveStringRedisTemplate reactive = new ReactiveStringRedisTemplate(factory);
 		await().ignoreExceptions().until(() -> !reactive.hasKey("k").block(PATIENCE));

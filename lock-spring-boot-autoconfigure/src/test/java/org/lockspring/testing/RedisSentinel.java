@@ -142,13 +142,18 @@ public final class RedisSentinel implements AutoCloseable {
 	public void promoteReplica() {
 		RedisServer next = replica();
 		this.sentinel.await(TIMEOUT, () -> {
-			try {
-				return "OK".equals(this.sentinel.command("SENTINEL", "FAILOVER", MASTER_NAME));
+			// On a busy machine, the sentinel can abort a failover that it has accepted
+			String state = String.valueOf(this.sentinel.command("SENTINEL", "MASTER", MASTER_NAME));
+			boolean promoted = state.contains("port, " + next.port() + ",");
+			if (!promoted && !state.contains("failover_in_progress")) {
+				try {
+					this.sentinel.command("SENTINEL", "FAILOVER", MASTER_NAME);
+				}
+				catch (IllegalStateException ex) {
+					// NOGOODSLAVE: it has not heard from the replica lately
+				}
 			}
-			catch (IllegalStateException ex) {
-				// INPROG or NOGOODSLAVE: the sentinel is not done with the one before
-				return false;
-			}
+			return promoted;
 		});
 		awaitMaster(next);
 	}
