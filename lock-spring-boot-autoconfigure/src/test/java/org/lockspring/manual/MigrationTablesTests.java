@@ -78,7 +78,7 @@ class MigrationTablesTests {
 			`setRenewalTaskScheduler` = #lockOfAnEndedThreadIsStillRenewed
 			`LockRegistryLeaderInitiator` = integration.IntegrationComponentsTests#leaderLeadsUntilItsInstanceEnds
 			`RedisLockType` = redis.RedisWakeUpTests#releaseAndMessageAndAcquisition
-			`expireUnusedOlderThan` = core.ManyKeysTests#millionKeysUsedOnceLeaveNothing
+			`expireUnusedOlderThan` = core.ManyKeysTests#keysUsedOnceLeaveNothing
 			`unlock()` by a non-owner = core.LockRegistryTests#unlockByAnotherThreadOrWithoutLockIsRefused
 			`unlock()` after a loss = core.LockRegistryTests#unlockTellsThatALockOfCorrectnessWasLost
 			the holder's `tryLock()` = core.LockRegistryTests#allHoldsShareTheNewestEntryIfTheLockWasLost
