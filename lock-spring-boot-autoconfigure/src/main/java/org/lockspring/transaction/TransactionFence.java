@@ -466,6 +466,8 @@ public final class TransactionFence
 		if (joining.isEmpty()) {
 			this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
 		}
+		this.unfenced.checkCallers(lease, guards(lease)
+			.filter((guard) -> !joining.contains(guard) && !this.openClaims.containsKey(key(guard, lease))));
 		this.unfenced.watchSuspensions(lease);
 	}
 

@@ -1,14 +1,17 @@
 package org.lockspring.transaction;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.TrackedLease;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.base.jdbc.TerminationSettings;
 import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
@@ -58,6 +61,23 @@ record UnfencedTransactions(Reporter reporter, Supplier<Optional<WriteProbe>> pr
 						+ "stalls, " + TerminationSettings.PROPERTY
 						+ " lets the next holder go on, whose work it can then overwrite",
 				"Write with REQUIRES_NEW, or set lock.fencing.jdbc.auto-commit=true. Code that only reads can stay")));
+	}
+
+	/**
+	 * Report a transaction that can write through the connection of a caller that its
+	 * lock does not join.
+	 * @param unclaimed the guards at which the lease has no open claim
+	 */
+	void checkCallers(ManagedLease lease, Stream<FencingGuard> unclaimed) {
+		List<Object> resources = TransactionState.writableResourcesOfCallers();
+		if (!resources.isEmpty() && unclaimed.map(FencingGuard::currentTransaction).anyMatch(resources::contains)) {
+			// Not certain, because the method may only use its own database
+			this.reporter.report(TransactionReports.of(Risk.UNGUARDED_TRANSACTION, false, lease,
+					"its caller's transaction belongs to another manager, and so is not suspended. With joinTransaction "
+							+ "= false, writes to that manager's database are not fenced, and commit after the release",
+					"Write there in a REQUIRES_NEW transaction of that manager. Code that does not write in the "
+							+ "caller's transaction can stay"));
+		}
 	}
 
 	/**

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -332,6 +333,33 @@ class JoinTransactionTests {
 					context.getBean(JdbcTemplate.class).queryForList("SELECT resource FROM lock_fence", String.class))
 				.isNotEmpty()
 				.allMatch((resource) -> resource.contains("stock"));
+		});
+	}
+
+	@Test
+	void onlyACallerThatCanWriteWithoutAClaimIsReported() {
+		application("memory").withUserConfiguration(TwoManagers.class, Stock.class).run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			Runnable take = () -> context.getBean(Stock.class).take(wallets::balance);
+			Supplier<List<String>> reports = () -> Wallets.reports(context)
+				.stream()
+				.filter((report) -> report.contains("another manager"))
+				.toList();
+
+			take.run();
+			wallets.reading(() -> {
+				take.run();
+				return true;
+			});
+			context.getBean(LockTemplate.class)
+				.execute(LockRequest.of("stock").withMode(LockMode.CORRECTNESS), (lease) -> {
+					inTransaction(context, (caller) -> take.run());
+					return true;
+				});
+			assertThat(reports.get()).isEmpty();
+
+			inTransaction(context, (caller) -> take.run());
+			assertThat(reports.get()).singleElement().asString().contains("Stock", "REQUIRES_NEW");
 		});
 	}
 

@@ -72,7 +72,7 @@ class TwoManagersTests {
 				});
 
 				assertThat(instance.balance(1)).isEqualTo(2);
-				assertThat(instance.reports()).singleElement().asString().contains("token");
+				assertThat(instance.reports()).anyMatch((report) -> report.contains("another manager"));
 			}
 		}
 

@@ -261,6 +261,17 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		return false;
 	}
 
+	/** Return the resources that were left to callers whose transactions can write. */
+	public static List<Object> writableResourcesOfCallers() {
+		List<Object> found = new ArrayList<>(0);
+		for (TransactionState state = innermost(); state != null; state = state.outer) {
+			if (state.isOpenAnd((status) -> !status.isReadOnly())) {
+				found.addAll(state.callerResources);
+			}
+		}
+		return found;
+	}
+
 	// For TerminationState
 
 	@Nullable TransactionState outer() {
