@@ -36,6 +36,9 @@ final class ClaimPlanner {
 	 */
 	private final Map<String, List<FencingGuard>> sufficient = new ConcurrentHashMap<>();
 
+	/** The sole transactions whose leases have had another one, and so claim ahead. */
+	private final Set<String> shared = ConcurrentHashMap.newKeySet();
+
 	/** How those transactions wait for a blocked key, at each guard that they use. */
 	private final Map<String, Map<FencingGuard, ClaimWait>> waits = new ConcurrentHashMap<>();
 
@@ -56,7 +59,7 @@ final class ClaimPlanner {
 	 * the claim of its sole transaction.
 	 */
 	List<FencingGuard> claimedAtBegin(ManagedLease lease) {
-		List<FencingGuard> found = sufficient(lease);
+		List<FencingGuard> found = this.shared.contains(lease.request().transaction()) ? List.of() : sufficient(lease);
 		return (found.isEmpty() || TransactionSynchronizationManager.isActualTransactionActive()
 				|| TransactionSynchronizationManager.isSynchronizationActive() || this.keepsData.getAsBoolean())
 						? List.of() : found;
@@ -81,6 +84,18 @@ final class ClaimPlanner {
 		}
 		this.waits.put(declared, found);
 		this.sufficient.put(declared, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
+	}
+
+	/**
+	 * Learn that a lease has another transaction than the one that it declares. Unless
+	 * the token is committed, an older holder can write under that transaction as soon as
+	 * the declared one has lost its claim.
+	 */
+	void learnOfFurtherTransaction(ManagedLease lease) {
+		// A listener after the declared transaction finds the token committed
+		if (!lease.request().transaction().isEmpty() && lease.commits() == 0) {
+			this.shared.add(lease.request().transaction());
+		}
 	}
 
 	Map<FencingGuard, ClaimWait> waits(ManagedLease lease) {

@@ -461,7 +461,11 @@ public final class TransactionFence
 		for (FencingGuard guard : joining) {
 			use(lease);
 			ClaimPlan plan = this.planner.plan(fenced.occasion(), lease, guard);
-			fenced.claim(new Claim(key(guard, lease), this.openClaims, plan, new LeaseClaimant(lease)));
+			Claim claim = new Claim(key(guard, lease), this.openClaims, plan, new LeaseClaimant(lease));
+			fenced.claim(claim);
+			if (fenced.occasion() == Occasion.BEGIN || !claim.isOwner()) {
+				this.planner.learnOfFurtherTransaction(lease);
+			}
 		}
 		if (joining.isEmpty()) {
 			this.unfenced.unguarded(lease, fenced, !this.guards.get().isEmpty());
