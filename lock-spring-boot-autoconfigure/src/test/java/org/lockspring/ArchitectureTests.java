@@ -711,7 +711,7 @@ class ArchitectureTests {
 	/** An entry tells people since when a lock is held, and a turn only saves work. */
 	private static DescribedPredicate<JavaClass> needAnExactTime() {
 		return DescribedPredicate.describe("would be harmed by a wrong time",
-				(type) -> !Set.of("LockHolder", "Owners", "CleanupTurn").contains(type.getSimpleName()));
+				(type) -> !Set.of("LockHolder", "Owners", "CleanupTurn", "WitnessRows").contains(type.getSimpleName()));
 	}
 
 	private static DescribedPredicate<JavaAccess<?>> readsTheWallClock() {

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.internal.base.jdbc.DriverSessions;
 import org.lockspring.internal.base.jdbc.Routing;
 import org.lockspring.internal.base.reflection.PrivateMember;
 import org.lockspring.internal.check.HttpClientCheck;
@@ -76,6 +77,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				(type) -> type.withMethod("getConnection", List.of(), ExecutableMode.INVOKE));
 		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_TARGET,
 				(type) -> type.withMethod("getRealDataSource", List.of(), ExecutableMode.INVOKE));
+		DriverSessions.DRIVERS.forEach((driver, getter) -> reflection.registerTypeIfPresent(classLoader, driver,
+				(type) -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
 	}
 
 }

@@ -20,32 +20,23 @@ import org.springframework.dao.DataIntegrityViolationException;
 
 /**
  * Makes {@linkplain FenceClaim claims} on the connections of one session.
- *
- * @param insert has the effect of {@link SqlText#FENCE_INSERT}
- * @param added further parameters of the statements
  */
-record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<String, ?> added) {
-
-	/** Only an error stops a replay, so this statement overflows for a stale token. */
-	private static final String INSERT_OR_FAIL = """
-			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
-			VALUES (:resource, :token, :owner, :namespace, {time})
-			ON DUPLICATE KEY UPDATE token = token + IF(token > :token, 9223372036854775807, 0)""";
+record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions added) {
 
 	FenceTable(JdbcSession session, OwnerColumn owners) {
-		this(session, owners, "{fence_insert}", Map.of());
+		this(session, owners, ClaimAdditions.NONE);
 	}
 
 	FenceTable withTimeout(Duration timeout) {
-		return new FenceTable(this.session.withTimeout(timeout), this.owners, this.insert, this.added);
+		return new FenceTable(this.session.withTimeout(timeout), this.owners, this.added);
 	}
 
-	FenceTable withInsert(String statement) {
-		return new FenceTable(this.session, this.owners, statement, this.added);
+	FenceTable with(ClaimAdditions further) {
+		return new FenceTable(this.session, this.owners, this.added.and(further));
 	}
 
 	FenceTable with(Map<String, ?> parameters) {
-		return new FenceTable(this.session, this.owners, this.insert, parameters);
+		return with(ClaimAdditions.of(List.of(), parameters));
 	}
 
 	/** Return whether the table exists, without an effect on an open transaction. */
@@ -121,13 +112,17 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 		Map<String, Object> row = new HashMap<>(row(claim));
 		row.put("inner", new SqlKey(inner.key()));
 		// The first statement cannot see what was committed while it waited for the row
-		return this.session.updateTwice(statement, row) > 0;
+		return this.session.updateTwice(upsert(statement), row) > 0;
 	}
 
 	/** Claim with one statement, and return whether it has changed the row. */
 	boolean upsert(String statement, FenceClaim claim) {
 		this.session.verifyServer();
-		return this.session.update(statement, row(claim)) > 0;
+		return this.session.update(upsert(statement), row(claim)) > 0;
+	}
+
+	private String upsert(String statement) {
+		return this.added.upsert(statement, this.session.dialect());
 	}
 
 	/**
@@ -135,7 +130,7 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 	 */
 	private void requireNewSnapshot(FenceClaim claim) {
 		Map<String, ?> row = row(claim);
-		this.session.insertUnlessPresent(this.insert, row);
+		this.session.insertUnlessPresent(this.added.insert(), row);
 		List<SqlRow> newest = this.session.query("{fence_select_newest}", row);
 		// After the wait: this query takes the snapshot if there is none yet
 		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
@@ -154,7 +149,7 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 		this.session.verifyServer();
 		Map<String, ?> row = row(claim);
 		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty()
-				? insertAndUpdate(claim, row, autoCommit) : this.session.update("{fence_upsert}", row) > 0;
+				? insertAndUpdate(claim, row, autoCommit) : this.session.update(upsert("{fence_upsert}"), row) > 0;
 		if (!claimed) {
 			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
 		}
@@ -170,14 +165,14 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 			insertOrFail(claim, row);
 		}
 		else {
-			this.session.insertUnlessPresent(this.insert, row);
+			this.session.insertUnlessPresent(this.added.insert(), row);
 		}
 		return this.session.update("{fence_update}", row) > 0;
 	}
 
 	private void insertOrFail(FenceClaim claim, Map<String, ?> row) {
 		try {
-			this.session.update(INSERT_OR_FAIL, row);
+			this.session.update(this.added.insertOrFail(), row);
 		}
 		catch (DataIntegrityViolationException ex) {
 			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
@@ -187,9 +182,9 @@ record FenceTable(JdbcSession session, OwnerColumn owners, String insert, Map<St
 
 	private Map<String, ?> row(FenceClaim claim) {
 		Map<String, Object> row = claim.parameters(this.owners.width(this.session));
-		if (!this.added.isEmpty()) {
+		if (!this.added.parameters().isEmpty()) {
 			row = new HashMap<>(row);
-			row.putAll(this.added);
+			row.putAll(this.added.parameters());
 		}
 		return row;
 	}

@@ -37,13 +37,9 @@ final class InnoDbMarks implements MarkStatements {
 
 	private static final String INSERT = "INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) VALUES ";
 
-	private static final String ROW = "(CONCAT(:prefix, CONNECTION_ID(), :slot), :token, :mark, :namespace, {time})";
+	private static final String NAME = "CONCAT(:prefix, CONNECTION_ID(), :slot)";
 
-	private static final String CLAIM = INSERT + "(:resource, :token, :owner, :namespace, {time}), " + ROW
-			+ " ON DUPLICATE KEY UPDATE token = IF(resource = :resource, token, :token), "
-			+ "owner = IF(resource = :resource, owner, :mark), updated_at = IF(resource = :resource, updated_at, {time})";
-
-	private static final String BORROW = INSERT + ROW
+	private static final String BORROW = INSERT + "(" + NAME + ", :token, :mark, :namespace, {time})"
 			+ " ON DUPLICATE KEY UPDATE token = :token, owner = :mark, updated_at = {time}";
 
 	private static final String FIND = """
@@ -62,8 +58,8 @@ final class InnoDbMarks implements MarkStatements {
 	@Override
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
 		FenceTable brief = table.withTimeout(GRACE);
-		return completes(table.session(),
-				() -> claim.accept(mark.terminable() ? brief.with(parameters(mark)).withInsert(CLAIM) : brief));
+		return completes(table.session(), () -> claim
+			.accept(mark.terminable() ? brief.with(ClaimAdditions.of(List.of(NAME), parameters(mark))) : brief));
 	}
 
 	@Override
@@ -84,7 +80,8 @@ final class InnoDbMarks implements MarkStatements {
 		session.update(BORROW, parameters(new Mark(mark.claim(), false, mark.transaction(), Mark.NONE, mark.slot())));
 	}
 
-	private static boolean completes(JdbcSession session, Runnable statements) {
+	/** Return {@code false} if statements time out, and their transaction goes on. */
+	static boolean completes(JdbcSession session, Runnable statements) {
 		try {
 			statements.run();
 			return true;

@@ -2,8 +2,9 @@ package org.lockspring.jdbc;
 
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -48,10 +49,13 @@ final class JdbcClaims {
 
 	private final BlockedKeys blocked;
 
+	private final Witnesses witnesses;
+
 	private volatile @Nullable StaleTransactions stale;
 
 	JdbcClaims(DataSource dataSource, LockTables tables, Duration claimTimeout, AutoCommitDataSource autoCommit,
-			Reporter reporter) {
+			Witnesses witnesses, Reporter reporter) {
+		this.witnesses = witnesses;
 		this.dataSource = dataSource;
 		this.tables = tables;
 		this.claimTimeout = claimTimeout;
@@ -118,11 +122,29 @@ final class JdbcClaims {
 		this.blocked.claimed(claim);
 	}
 
-	/** Claim in the thread's transaction, as {@link FenceTable#claimAndCheck}. */
-	boolean claimAndCheck(FenceClaim claim, ClaimStatements statements) {
-		AtomicBoolean claimed = new AtomicBoolean();
-		watch(claim, () -> claimed.set(statements.claimAndCheck(table(), claim)));
-		return claimed.get();
+	/** The same for a claim that other transactions may borrow. */
+	Witness claimWithWitness(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
+		Witness witness = witnessed(claim, (table) -> {
+			statements.claimInTransaction(table, claim, hasRead, timeoutInTransaction());
+			return true;
+		});
+		this.blocked.claimed(claim);
+		return Objects.requireNonNull(witness);
+	}
+
+	/**
+	 * Claim in the thread's transaction, as {@link FenceTable#claimAndCheck}.
+	 * @return {@code null} if that returns {@code false}
+	 */
+	@Nullable Witness claimAndCheck(FenceClaim claim, ClaimStatements statements) {
+		return witnessed(claim, (table) -> statements.claimAndCheck(table, claim));
+	}
+
+	private @Nullable Witness witnessed(FenceClaim claim, Predicate<FenceTable> statements) {
+		AtomicReference<@Nullable Witness> witness = new AtomicReference<>();
+		watch(claim, () -> witness
+			.set(this.witnesses.take(table().session(), claim, (added) -> statements.test(table().with(added)))));
+		return witness.get();
 	}
 
 	private void watch(FenceClaim claim, Runnable statements) {

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -30,6 +31,7 @@ import org.lockspring.internal.base.transaction.TransactionReports;
 import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.internal.base.work.PendingAdvice;
 import org.lockspring.internal.transaction.OpenClaim;
+import org.lockspring.internal.transaction.Testimony;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.Housekeeping;
 import org.lockspring.sql.LockTables;
@@ -159,7 +161,8 @@ public final class JdbcFencingGuard
 		this.housekeeping = new Housekeeping(() -> this.oldRows
 			.run(() -> new CleanupSession(this.autoCommit).target(Map.of("seconds", retention.toSeconds()))));
 		this.reporter = new Reporter();
-		this.claims = new JdbcClaims(this.dataSource, tables, claimTimeout, this.autoCommit, this.reporter);
+		this.claims = new JdbcClaims(this.dataSource, tables, claimTimeout, this.autoCommit,
+				new Witnesses(this.dataSource, () -> this.oldRows.use(WitnessRows.PREFIX)), this.reporter);
 		this.sent = false;
 		this.statements = ClaimStatements.PLAIN;
 		this.senders = new JdbcFencingGuard(this, true, this.statements);
@@ -267,14 +270,15 @@ public final class JdbcFencingGuard
 
 	@Override
 	public Runnable claimInTransaction(String resource, FencingToken token, boolean hasRead) {
-		this.claims.claimInTransaction(begin(resource, token), hasRead, this.statements);
-		return openClaim(resource, token);
+		return openClaim(resource, token,
+				this.claims.claimWithWitness(begin(resource, token), hasRead, this.statements));
 	}
 
 	/** For the library only. */
 	@Override
 	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
-		return this.claims.claimAndCheck(begin(resource, token), this.statements) ? openClaim(resource, token) : null;
+		Witness witness = this.claims.claimAndCheck(begin(resource, token), this.statements);
+		return (witness != null) ? openClaim(resource, token, witness) : null;
 	}
 
 	/** For the library only. */
@@ -284,7 +288,8 @@ public final class JdbcFencingGuard
 		return (resource, token, lease) -> this.claims.awaitBeforeBegin(describe(resource, token), timeout, lease);
 	}
 
-	private OpenClaim openClaim(String resource, FencingToken token) {
+	private OpenClaim openClaim(String resource, FencingToken token, Witness witness) {
+		JdbcSession session = this.claims.table().session();
 		Connection connection = OpenTransaction.connection(this.dataSource);
 		OpenClaim open = new OpenClaim() {
 
@@ -298,13 +303,18 @@ public final class JdbcFencingGuard
 			}
 
 			@Override
+			public Testimony ask(BooleanSupplier confirmed) {
+				return witness.ask(session, confirmed);
+			}
+
+			@Override
 			public boolean keepsSnapshot() {
 				return OpenTransaction.keepsSnapshot(connection);
 			}
 
 		};
 		return this.claims.stale()
-			.map((stale) -> stale.terminable(open, describe(resource, token), this.claims.table().session()))
+			.map((stale) -> stale.terminable(open, witness, describe(resource, token), session))
 			.orElse(open);
 	}
 

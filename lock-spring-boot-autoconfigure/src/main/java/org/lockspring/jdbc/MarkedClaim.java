@@ -4,11 +4,13 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
+import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
 import org.lockspring.internal.base.transaction.Claimant;
 import org.lockspring.internal.base.transaction.TerminableClaim;
 import org.lockspring.internal.transaction.OpenClaim;
+import org.lockspring.internal.transaction.Testimony;
 import org.lockspring.sql.FenceClaim;
 
 import org.springframework.dao.DataAccessException;
@@ -20,13 +22,18 @@ import org.springframework.dao.DataAccessException;
  * @param current returns that transaction
  * @param sameDatabase whether that transaction is known to use the database of this one
  */
-record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transaction, JdbcSession session,
-		Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase,
+record MarkedClaim(OpenClaim open, Witness witness, FenceClaim claim, MarkedTransaction transaction,
+		JdbcSession session, Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase,
 		TerminationRights rights) implements TerminableClaim {
 
 	@Override
 	public void run() {
 		this.open.run();
+	}
+
+	@Override
+	public Testimony ask(BooleanSupplier confirmed) {
+		return this.open.ask(confirmed);
 	}
 
 	@Override
@@ -42,8 +49,25 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	}
 
 	@Override
-	public boolean isMarkSeen() {
-		return this.sameDatabase.getAsBoolean() && send(() -> this.transaction.passGate(this.session));
+	public boolean passGate() {
+		return send(() -> this.transaction.passGate(this.session));
+	}
+
+	@Override
+	public boolean isInSameDatabase() {
+		return this.sameDatabase.getAsBoolean();
+	}
+
+	@Override
+	public boolean exemptFromOutside(BooleanSupplier confirmed) {
+		// The witness also shows that the connection leads to the claim's database
+		return !this.witness.equals(Witness.NONE) && this.transaction.exemptFromOutside(this.claim,
+				(outside) -> this.witness.ask(outside, confirmed) == Testimony.HELD);
+	}
+
+	@Override
+	public void reportUnprotectedCallbacks(LockLease lease) {
+		this.rights.reportUnprotectedCallbacks(lease);
 	}
 
 	private boolean send(BooleanSupplier statement) {
@@ -66,8 +90,8 @@ record MarkedClaim(OpenClaim open, FenceClaim claim, MarkedTransaction transacti
 	}
 
 	@Override
-	public boolean isDisconnected() {
-		return !this.transaction.isConnected(false);
+	public boolean isDisconnected(boolean ask) {
+		return !this.transaction.isConnected(ask);
 	}
 
 	@Override

@@ -69,9 +69,13 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private final List<Mark> marks = new ArrayList<>(2);
 
+	private final OutsideExemption outside;
+
 	private @Nullable Exemption exemption;
 
-	MarkedTransaction(MarkStatements statements, JdbcSession session, TerminationRights rights, Connection pooled) {
+	MarkedTransaction(MarkStatements statements, JdbcSession session, TerminationRights rights,
+			SecondConnections second, Connection pooled) {
+		this.outside = new OutsideExemption(second);
 		this.statements = statements;
 		this.database = session.database();
 		this.spared = !rights.survivesTermination(session);
@@ -124,9 +128,21 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	/**
-	 * Let the transaction borrow from itself, so that no successor ends it until the
-	 * calling transaction is over. If that belongs to another thread, nothing tells when
-	 * it has returned its connection, so the exemption is permanent.
+	 * Keep successors from ending the transaction until the calling one is over. If that
+	 * belongs to another thread, nothing tells when it has returned its connection, so
+	 * the exemption is permanent.
+	 * @param held tells whether the claim is still in force afterwards
+	 * @return {@code false} if it is too late, or the library has no connection for that
+	 */
+	boolean exemptFromOutside(FenceClaim claim, Predicate<JdbcSession> held) {
+		Mark mark = new Mark(claim, false, Mark.NONE, this.id, PERMANENT_EXEMPTION_SLOT);
+		return this.outside.require(TerminationState.endOfInner(this).orElse(null), (connection) -> call(connection,
+				(session) -> this.statements.borrow(session, mark) && passGate(session) && held.test(session)));
+	}
+
+	/**
+	 * As {@link #exemptFromOutside}, but the transaction borrows from itself, on its own
+	 * connection.
 	 * @return {@code false} if it is too late for that
 	 */
 	boolean exempt(FenceClaim claim) {
@@ -150,6 +166,7 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	@Override
 	public void betweenInnerTransactions() {
+		this.outside.expire();
 		try {
 			if (this.exemption != null && call(this.physical, this.exemption::expire)) {
 				this.exemption = null;
@@ -169,6 +186,7 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	@Override
 	public Optional<Claimant> findLoss(boolean failed) {
+		this.outside.end();
 		return isConnected(failed) ? Optional.empty()
 				: this.terminableFor.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst();
 	}
@@ -187,6 +205,7 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	@Override
 	public void committed() {
+		this.outside.end();
 		try {
 			if (!this.statements.terminatesAtOnce() && this.pooled.isClosed() && isConnected(false)) {
 				this.rights.noteEarlyRelease();

@@ -145,8 +145,8 @@ final class OpenTransaction {
 	}
 
 	/**
-	 * Return the driver's connection, which two threads can use, unlike the pool's
-	 * wrapper.
+	 * Return the driver's connection, because a pool's wrapper breaks if two threads use
+	 * it. Drivers only tolerate that between the application's statements and streams.
 	 */
 	static Connection unwrap(Connection connection) {
 		return ThrowingSupplier.of(() -> DataSourceUtils.getTargetConnection(connection).unwrap(Connection.class))

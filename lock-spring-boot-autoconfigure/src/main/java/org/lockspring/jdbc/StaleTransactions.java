@@ -71,16 +71,16 @@ final class StaleTransactions {
 			.flatMap(
 					(statements) -> TerminationState
 						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
-								() -> new MarkedTransaction(statements, session, this.rights,
+								() -> new MarkedTransaction(statements, session, this.rights, this.second,
 										OpenTransaction.connection(this.dataSource))))
 			.map(MarkedTransaction.class::cast);
 	}
 
 	/** Let other transactions borrow a claim of the thread's transaction. */
-	OpenClaim terminable(OpenClaim open, FenceClaim claim, JdbcSession session) {
+	OpenClaim terminable(OpenClaim open, Witness witness, FenceClaim claim, JdbcSession session) {
 		return current(session)
-			.<OpenClaim>map((transaction) -> new MarkedClaim(open, claim, transaction, session, () -> current(session),
-					sameDatabase(session), this.rights))
+			.<OpenClaim>map((transaction) -> new MarkedClaim(open, witness, claim, transaction, session,
+					() -> current(session), sameDatabase(session), this.rights))
 			.orElse(open);
 	}
 

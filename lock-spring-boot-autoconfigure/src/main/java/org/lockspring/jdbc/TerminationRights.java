@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
@@ -16,6 +17,7 @@ import org.lockspring.internal.base.report.AlreadyLogged;
 import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.TransactionReports;
 import org.lockspring.sql.FenceClaim;
 
 import org.springframework.core.NestedExceptionUtils;
@@ -151,6 +153,15 @@ final class TerminationRights {
 
 	static String reason(RuntimeException error) {
 		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
+	}
+
+	/** Not certain, because most callbacks do not write. */
+	void reportUnprotectedCallbacks(LockLease lease) {
+		this.reporter.report(TransactionReports.of(Risk.INNER_COMMIT, false, lease,
+				"it has callbacks, such as after-commit listeners, and shares its lock with another thread's transaction. "
+						+ "The library has no spare connection to keep the next holder from ending that transaction, so "
+						+ "what the callbacks write without a transaction could overwrite the next holder's work",
+				"Add REQUIRES_NEW to the listeners that write"));
 	}
 
 	/** Note that a transaction has returned its connection before it passed its gate. */

@@ -29,7 +29,7 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  */
 final class Claim {
 
-	/** Repeats a claim on the connection of another thread, which may be busy. */
+	/** Repeats a claim without a witness on the connection of another thread. */
 	private static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final ClaimKey key;
@@ -169,12 +169,12 @@ final class Claim {
 
 	private Loan loanOf(SharedClaim other) {
 		// No successor can end one part of a transaction
-		return other.hasTransactionOf(this.own) ? new Loan(other, REPETITIONS) : loanOf(other, this.claimant);
+		return other.hasTransactionOf(this.own) ? new Loan(other, false, REPETITIONS) : loanOf(other, this.claimant);
 	}
 
 	private static Loan loanOf(SharedClaim other, LeaseClaimant borrower) {
 		return (other.repetition() instanceof TerminableClaim terminable)
-				? new TerminableLoan(other, REPETITIONS, terminable, borrower) : new Loan(other, REPETITIONS);
+				? new TerminableLoan(other, REPETITIONS, terminable, borrower) : new Loan(other, true, REPETITIONS);
 	}
 
 	/** Return whether an open claim protects writes that belong to no transaction. */

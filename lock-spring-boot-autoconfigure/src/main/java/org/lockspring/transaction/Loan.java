@@ -11,15 +11,19 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.transaction.OpenClaim;
+import org.lockspring.internal.transaction.Testimony;
 
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
  * <p>
- * Before its commit, the borrower repeats the claim on the owner's connection, because an
- * error there may have undone it. The owner then cannot end before the borrower has: it
- * is either an outer transaction of the same thread, or {@linkplain SharedClaim#pin
- * pinned}. If a successor may end the owner's transaction, that takes a
- * {@link TerminableLoan}.
+ * An error can undo the claim, so the borrower asks the database about it before its
+ * commit. The owner then cannot end before the borrower has: it is either an outer
+ * transaction of the same thread, or {@linkplain SharedClaim#pin pinned}. If a successor
+ * may end the owner's transaction, that takes a {@link TerminableLoan}.
+ * <p>
+ * Only if the {@link Testimony} does not decide, the borrower repeats the claim on the
+ * owner's connection, which the application may be using.
  */
 class Loan {
 
@@ -33,14 +37,18 @@ class Loan {
 
 	private final boolean inner;
 
+	/** Whether the borrower has its own transaction at the claim's guard. */
+	private final boolean separate;
+
 	private final Executor otherThreads;
 
-	/** The repetition on another thread's connection; {@code null} without a pin. */
-	private @Nullable CompletableFuture<Void> pinnedRepetition;
+	/** Completes when the owner's connection is unused; {@code null} without a pin. */
+	private @Nullable CompletableFuture<Void> pinnedUntil;
 
 	private boolean recording;
 
-	Loan(SharedClaim lender, Executor otherThreads) {
+	Loan(SharedClaim lender, boolean separate, Executor otherThreads) {
+		this.separate = separate;
 		this.otherThreads = otherThreads;
 		this.lender = lender;
 		this.inner = lender.isOfThisThread();
@@ -66,7 +74,7 @@ class Loan {
 	 * @return {@code false} if it is too late for that
 	 */
 	boolean secure() {
-		return verify(this.lender.repetition(), this.lender.lease()::isConfirmed);
+		return pin() && verify(ask(), this.lender.repetition(), this.lender.lease()::isConfirmed);
 	}
 
 	/** Return whether the claim protects writes that belong to no transaction. */
@@ -74,21 +82,49 @@ class Loan {
 		return true;
 	}
 
+	/** Keep the owner's transaction open, unless it is too late for that. */
+	final boolean pin() {
+		if (this.inner) {
+			return this.lender.isLendable();
+		}
+		if (this.pinnedUntil == null && this.lender.pin()) {
+			this.pinnedUntil = CompletableFuture.completedFuture(null);
+		}
+		return this.pinnedUntil != null;
+	}
+
+	final Testimony ask() {
+		// One transaction cannot test its own locks
+		return (this.separate && this.lender.repetition() instanceof OpenClaim open)
+				? open.ask(this.lender.lease()::isConfirmed) : Testimony.NONE;
+	}
+
 	/**
-	 * Pin the claim, and check that it is in force.
+	 * Decide whether the pinned claim is in force, and unpin it otherwise.
 	 * @param repetition fails unless it is
-	 * @param confirmed asks the store instead, if the owner's connection is busy
+	 * @param confirmed asks the store instead, if the owner's connection is busy, and the
+	 * database has raised no doubt
 	 * @throws StaleFencingTokenException if a newer holder has claimed
 	 * @throws LockUnavailableException if the owner keeps its connection busy for too
 	 * long: it may be waiting for the borrower
 	 */
-	final boolean verify(Runnable repetition, BooleanSupplier confirmed) {
-		if (!(this.inner ? this.lender.isLendable() : this.lender.pin())) {
-			return false;
+	final boolean verify(Testimony testimony, Runnable repetition, BooleanSupplier confirmed) {
+		boolean held = switch (testimony) {
+			case HELD -> true;
+			case LOST -> false;
+			case DOUBTFUL -> repeat(repetition, () -> false);
+			case NONE -> repeat(repetition, confirmed);
+		};
+		if (!held) {
+			unpin();
 		}
+		return held;
+	}
+
+	private boolean repeat(Runnable repetition, BooleanSupplier confirmed) {
 		CompletableFuture<Void> repeated = CompletableFuture.runAsync(repetition,
 				this.inner ? Runnable::run : this.otherThreads);
-		this.pinnedRepetition = this.inner ? null : repeated;
+		this.pinnedUntil = this.inner ? null : repeated;
 		if (!Timeouts.await(repeated, BUSY) && confirmed.getAsBoolean()) {
 			// The connection may be waiting for a row of the borrower. The store confirms
 			// this holder, and the claim keeps later ones out
@@ -132,9 +168,9 @@ class Loan {
 
 	/** The owner must not return its connection while the repetition may still use it. */
 	final void unpin() {
-		if (this.pinnedRepetition != null) {
-			var unused = this.pinnedRepetition.whenComplete((done, failure) -> this.lender.unpin());
-			this.pinnedRepetition = null;
+		if (this.pinnedUntil != null) {
+			var unused = this.pinnedUntil.whenComplete((done, failure) -> this.lender.unpin());
+			this.pinnedUntil = null;
 		}
 	}
 

@@ -5,6 +5,7 @@ import java.util.concurrent.Executor;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.transaction.TerminableClaim;
 import org.lockspring.internal.base.transaction.TransactionCallbacks;
+import org.lockspring.internal.transaction.Testimony;
 
 /**
  * The loan of a claim whose transaction a successor may end. That must not happen under
@@ -21,7 +22,7 @@ final class TerminableLoan extends Loan {
 	private boolean marked;
 
 	TerminableLoan(SharedClaim lender, Executor otherThreads, TerminableClaim claim, LeaseClaimant borrower) {
-		super(lender, otherThreads);
+		super(lender, true, otherThreads);
 		this.claim = claim;
 		this.borrower = borrower;
 	}
@@ -35,14 +36,33 @@ final class TerminableLoan extends Loan {
 	@Override
 	boolean secure() {
 		ManagedLease lease = lender().lease();
-		boolean seen = (this.marked || this.claim.markBorrower(this.borrower)) && this.claim.isMarkSeen();
+		boolean passed = (this.marked || this.claim.markBorrower(this.borrower)) && this.claim.passGate();
+		if (!pin()) {
+			return giveUp(false);
+		}
+		Testimony testimony = ask();
+		boolean seen = passed && (testimony == Testimony.HELD || this.claim.isInSameDatabase());
 		// The mark ends with the commit, but the callbacks can still write after it
 		boolean seenThroughout = seen && !TransactionCallbacks.hasApplicationCallbacks();
-		if (verify(() -> this.claim.repeat(seenThroughout),
-				() -> seen && lease.isConfirmed() && this.claim.hasNoSuccessor())) {
-			return true;
+		if (testimony == Testimony.HELD) {
+			if (seenThroughout || this.claim.exemptFromOutside(() -> true)) {
+				return true;
+			}
+			if (seen && !isInner()) {
+				this.claim.reportUnprotectedCallbacks(lease);
+				return true;
+			}
 		}
-		if (this.claim.isDisconnected() && !lease.isSent() && !this.borrower.isConfirmed()) {
+		return verify((testimony == Testimony.HELD) ? Testimony.NONE : testimony,
+				() -> this.claim.repeat(seenThroughout),
+				() -> seen && lease.isConfirmed() && this.claim.hasNoSuccessor())
+				|| giveUp(testimony == Testimony.LOST);
+	}
+
+	private boolean giveUp(boolean lost) {
+		// Only the owner's thread may find out whether its connection is the reason
+		if ((lost || this.claim.isDisconnected(false)) && !lender().lease().isSent() && !this.borrower.isConfirmed()
+				&& (!lost || !isInner() || this.claim.isDisconnected(true))) {
 			// A late claim would wait for the successor, which may wait for our rows
 			throw this.borrower.disconnected(false);
 		}
@@ -52,9 +72,13 @@ final class TerminableLoan extends Loan {
 	/** These writes have no mark, so the owner is exempt until their callback is over. */
 	@Override
 	boolean coversTrailingWrites() {
-		boolean exempt = verify(() -> this.claim.repeat(false), () -> false);
-		unpin();
-		return exempt;
+		try {
+			return pin() && (this.claim.exemptFromOutside(lender().lease()::isConfirmed)
+					|| verify(Testimony.NONE, () -> this.claim.repeat(false), () -> false));
+		}
+		finally {
+			unpin();
+		}
 	}
 
 }

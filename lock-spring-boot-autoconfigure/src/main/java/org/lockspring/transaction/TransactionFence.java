@@ -370,7 +370,7 @@ public final class TransactionFence
 		TransactionState.begun(status);
 		if (!transaction.isReadOnly()) {
 			this.unfenced.checkSeparate();
-			fenceAtBegin(transaction, toClaim());
+			TransactionState.runFirst(() -> fenceAtBegin(transaction, toClaim()));
 		}
 	}
 

@@ -3,6 +3,7 @@ package org.lockspring.databases;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -49,6 +50,21 @@ final class Disguise {
 				DatabaseFixture.on((Connection) call.getThis()).execute("SELECT * FROM account");
 			}
 			return call.proceed();
+		});
+	}
+
+	/**
+	 * Return a pool whose server refuses the statements for witnesses, so that a borrower
+	 * has to repeat the claim.
+	 */
+	static HikariDataSource withoutWitnesses(DataSource database, MethodInterceptor connections) {
+		return pool(database, (call) -> {
+			if (call.getMethod().getName().equals("prepareStatement")
+					&& Stream.of("SELECT 1 FROM lock_fence WHERE", "has_function_privilege('public'")
+						.anyMatch(call.getArguments()[0].toString()::contains)) {
+				throw new SQLException("The statement is not allowed", "42000");
+			}
+			return connections.invoke(call);
 		});
 	}
 

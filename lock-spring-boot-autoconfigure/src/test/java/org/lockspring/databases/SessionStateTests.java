@@ -215,7 +215,10 @@ class SessionStateTests {
 		}
 
 		private void assertUnchangedInside(Instance instance) {
-			assertUnchanged(this.before, state(this.engine, instance.jdbc()));
+			Map<String, String> inside = state(this.engine, instance.jdbc());
+			// A claim's witness, which ends with the transaction
+			inside.remove("advisory locks", "1");
+			assertUnchanged(this.before, inside);
 		}
 
 	}

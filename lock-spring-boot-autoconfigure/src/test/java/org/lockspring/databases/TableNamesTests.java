@@ -67,7 +67,8 @@ class TableNamesTests {
 					.asString()
 					.endsWith("{lock_entry}");
 				if (backend.equals("jdbc")) {
-					assertThat(jdbc.queryForList("SELECT token FROM " + schema + ".Bank_fence")).hasSize(1);
+					assertThat(jdbc.queryForList("SELECT token FROM " + schema + ".Bank_fence WHERE owner <> '-'"))
+						.hasSize(1);
 				}
 			});
 	}

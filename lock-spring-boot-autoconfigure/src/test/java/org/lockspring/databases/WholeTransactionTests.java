@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,8 +55,8 @@ class WholeTransactionTests {
 		/** A trigger lets the claim that the inner commit repeats wait for a rival. */
 		@Test
 		void deadlockOfASuspendedTransaction() throws SQLException {
-			try (Instance instance = new Instance(Instance.pool(this.database, 4), "memory");
-					Connection rival = this.database.getConnection()) {
+			try (Instance instance = new Instance(Disguise.withoutWitnesses(this.database, MethodInvocation::proceed),
+					"memory"); Connection rival = this.database.getConnection()) {
 				this.observer.execute("CREATE TRIGGER contend BEFORE UPDATE ON lock_fence FOR EACH ROW "
 						+ "IF @contends THEN UPDATE account SET balance = 0 WHERE id = 5; END IF");
 				rival.setAutoCommit(false);
@@ -94,7 +95,7 @@ class WholeTransactionTests {
 		void connectionEndsUnderTheCheckOfAnotherThread() {
 			Thread first = Thread.currentThread();
 			AtomicBoolean cut = new AtomicBoolean();
-			HikariDataSource pool = Disguise.pool(withUrl("jdbc:mariadb:sequential://a/bank"), (call) -> {
+			HikariDataSource pool = Disguise.withoutWitnesses(withUrl("jdbc:mariadb:sequential://a/bank"), (call) -> {
 				Connection connection = (Connection) call.getThis();
 				if (Thread.currentThread().getName().startsWith("lock-claim")
 						&& call.getMethod().getName().equals("prepareStatement") && cut.compareAndSet(false, true)) {
@@ -181,7 +182,8 @@ class WholeTransactionTests {
 
 		@Test
 		void failedRepetitionOfAClaimFailsItsSuspendedTransaction() {
-			Instance instance = start("memory");
+			Instance instance = closeAtTheEnd(
+					new Instance(Disguise.withoutWitnesses(this.database, MethodInvocation::proceed), "memory"));
 			this.observer.execute("ALTER TABLE lock_fence ADD CHECK (current_setting('test.fails', TRUE) <> 'on')");
 			assertThatException().isThrownBy(() -> instance.methods().now(newKey(), () -> {
 				instance.add(1, 30);

@@ -126,7 +126,7 @@ final class Client implements AutoCloseable {
 	}
 
 	List<Long> claimed() {
-		return this.jdbc.queryForList("SELECT token FROM lock_fence", Long.class);
+		return this.jdbc.queryForList("SELECT token FROM lock_fence WHERE resource NOT LIKE '#witness:%'", Long.class);
 	}
 
 	@Override

@@ -1,10 +1,13 @@
 package org.lockspring.internal.base.transaction;
 
+import java.util.function.BooleanSupplier;
+
+import org.lockspring.LockLease;
 import org.lockspring.internal.transaction.OpenClaim;
 
 /**
  * The claim of a {@link TerminableTransaction}. Another transaction that commits under it
- * must first keep successors from ending it, and then repeat it. Otherwise, a successor
+ * must first keep successors from ending it, and then verify it. Otherwise, a successor
  * could read before that commit, and write after it.
  */
 public interface TerminableClaim extends OpenClaim {
@@ -17,10 +20,24 @@ public interface TerminableClaim extends OpenClaim {
 	boolean markBorrower(Claimant claimant);
 
 	/**
-	 * Return whether every successor will see the mark that has just been set. One may
-	 * have looked already, or look in another database.
+	 * Return whether every successor in the thread's database will see the mark that has
+	 * just been set. One may have looked already.
 	 */
-	boolean isMarkSeen();
+	boolean passGate();
+
+	/** Return whether the thread's transaction is known to use the claim's database. */
+	boolean isInSameDatabase();
+
+	/**
+	 * Exempt the claim's transaction from termination with a connection of the library,
+	 * at least until the callbacks of the thread's transaction are over.
+	 * @param confirmed as for {@link #ask}
+	 * @return {@code false} unless the claim is exempt, and in force
+	 */
+	boolean exemptFromOutside(BooleanSupplier confirmed);
+
+	/** Report that the thread's callbacks will run without an exemption. */
+	void reportUnprotectedCallbacks(LockLease lease);
 
 	/**
 	 * Repeat the claim as {@link #run}, and exempt its transaction from termination
@@ -32,7 +49,10 @@ public interface TerminableClaim extends OpenClaim {
 	/** Return whether the store confirms every lease for which it could be ended. */
 	boolean hasNoSuccessor();
 
-	/** Return whether a statement has found its connection ended. */
-	boolean isDisconnected();
+	/**
+	 * Return whether its connection has ended.
+	 * @param ask whether to find out on that connection, if no statement has yet
+	 */
+	boolean isDisconnected(boolean ask);
 
 }

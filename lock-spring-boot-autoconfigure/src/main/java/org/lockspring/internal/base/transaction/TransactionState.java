@@ -2,6 +2,7 @@ package org.lockspring.internal.base.transaction;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,6 +49,8 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	private Phase phase = Phase.OPEN;
 
+	private boolean beginning;
+
 	private boolean committed;
 
 	/** Unlike {@link #committed}, this outlasts the after-commit callbacks. */
@@ -81,6 +84,18 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 		TransactionWatcher watcher = TransactionWatcher.ofThread();
 		if (watcher != null) {
 			watcher.begun(status);
+		}
+	}
+
+	/** Run the first statements of the transaction that has just {@link #begun}. */
+	public static void runFirst(Runnable statements) {
+		TransactionState state = Objects.requireNonNull(innermost());
+		state.beginning = true;
+		try {
+			statements.run();
+		}
+		finally {
+			state.beginning = false;
 		}
 	}
 
@@ -141,6 +156,12 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	public static boolean isOpen() {
 		return TransactionSynchronizationManager.isActualTransactionActive()
 				&& TransactionSynchronizationManager.isSynchronizationActive() && !isEnding();
+	}
+
+	/** Return whether the innermost transaction's own code has not run yet. */
+	public static boolean isBeginning() {
+		TransactionState state = innermost();
+		return state != null && state.beginning;
 	}
 
 	static boolean isInsideAnother() {
