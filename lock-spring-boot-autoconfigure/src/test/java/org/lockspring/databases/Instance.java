@@ -3,6 +3,8 @@ package org.lockspring.databases;
 import java.util.List;
 import java.util.Objects;
 
+import javax.sql.DataSource;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -43,7 +45,7 @@ final class Instance implements AutoCloseable {
 
 	static final String NAMESPACE = "bank";
 
-	private final HikariDataSource pool;
+	private final DataSource pool;
 
 	private final ConfigurableApplicationContext context;
 
@@ -53,10 +55,13 @@ final class Instance implements AutoCloseable {
 	 * @param backend the backend for CORRECTNESS
 	 */
 	Instance(HikariDataSource pool, String backend, String... properties) {
+		this(HikariDataSource.class, pool, backend, properties);
+	}
+
+	<P extends DataSource> Instance(Class<P> type, P pool, String backend, String... properties) {
 		this.pool = pool;
 		this.context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-			.initializers((created) -> ((GenericApplicationContext) created).registerBean("database",
-					HikariDataSource.class, () -> pool))
+			.initializers((created) -> ((GenericApplicationContext) created).registerBean("database", type, () -> pool))
 			.properties("spring.main.banner-mode=off", "lock.namespace=" + NAMESPACE, LongTtl.PROPERTY,
 					"lock.efficiency.backend=memory", "lock.correctness.backend=" + backend,
 					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
@@ -101,7 +106,7 @@ final class Instance implements AutoCloseable {
 	}
 
 	HikariDataSource dataSource() {
-		return this.pool;
+		return (HikariDataSource) this.pool;
 	}
 
 	void inTransaction(Runnable work) {

@@ -131,6 +131,13 @@ class RollbackOnTimeoutTests {
 			assertThat(CaughtFailureTests.transferAroundARefreshThatTimesOut(this)).isFalse();
 		}
 
+		@Test
+		void innerTransactionThatFindsTheWitnessLockedKeepsItsWrites() {
+			this.fenced.methods()
+				.now(newKey(), () -> this.fenced.methods().inNewTransaction(() -> this.fenced.add(1, 1)));
+			assertThat(this.fenced.balance(1)).isOne();
+		}
+
 		private String heldKey() {
 			String key = newKey();
 			this.callers.hold((pause) -> this.transaction.methods().now(key, pause));

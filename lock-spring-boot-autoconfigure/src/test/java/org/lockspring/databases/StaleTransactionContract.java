@@ -20,6 +20,8 @@ import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockException;
 import org.lockspring.LockLease;
@@ -31,6 +33,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.StoredNames;
+import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.SenderLocks;
@@ -44,6 +47,8 @@ import org.lockspring.transaction.TransactionFence;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -298,6 +303,37 @@ abstract class StaleTransactionContract extends TerminationContract {
 		first.commit();
 		second.commit();
 		assertThat(this.successor.balance(1)).isOne();
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void holderIsSparedWhileTheListenerOfItsTaskRuns(boolean jpa) {
+		Instance instance = terminating(Instance.pool(this.database, 4), jpa ? JpaAccounts.PROPERTY : "");
+		String key = newKey();
+		Holder holder = stall(key, (pause) -> instance.methods().now(key, () -> runTaskWithListener(instance, pause)));
+		assertRefused(() -> deposit(key));
+		holder.commit();
+		assertThat(instance.reports()).noneMatch((report) -> report.contains("no spare connection"));
+		assertThat(this.callers.start(() -> deposit(key)).outcome()).isEmpty();
+	}
+
+	@Test
+	void listenerOfATaskIsReportedIfTheLibraryHasNoConnectionToSpareItsHolder() {
+		Instance instance = terminating(Instance.sharedPool(this.database, 4));
+		instance.methods().now(newKey(), () -> runTaskWithListener(instance, Methods.NOTHING));
+		assertThat(instance.reports()).anyMatch((report) -> report.contains("no spare connection"));
+	}
+
+	private void runTaskWithListener(Instance instance, Runnable listener) {
+		this.callers.complete(new LeaseTaskDecorator().decorate(() -> instance.inTransaction(
+				() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+
+					@Override
+					public void afterCommit() {
+						listener.run();
+					}
+
+				}))));
 	}
 
 	private void writeInCallback(Runnable beforeCommit) {
