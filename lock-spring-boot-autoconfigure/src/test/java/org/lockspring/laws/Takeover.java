@@ -100,6 +100,14 @@ final class Takeover {
 		/** Locks again and appends in the after-commit callback of a new transaction. */
 		WRITE_CALLBACK,
 
+		/**
+		 * A transaction streams two rows: {@link #WRITE_NEW}, and {@link #WRITE_THREAD}.
+		 */
+		STREAM,
+
+		/** A transaction runs a slow query, while another thread appends. */
+		LONG_STATEMENT,
+
 		/** Ignores the failures of the following writes. */
 		CATCH,
 
@@ -109,7 +117,8 @@ final class Takeover {
 
 	static Program<Step> generate(List<Enum<?>> settings, Random random) {
 		List<Step> writes = List.of(Step.WRITE, Step.WRITE, Step.WRITE_NEW, Step.WRITE_NEW, Step.WRITE_DEEP,
-				Step.WRITE_NESTED, Step.UNDO_NESTED, Step.WRITE_THREAD, Step.FORK, Step.WRITE_CALLBACK);
+				Step.WRITE_NESTED, Step.UNDO_NESTED, Step.WRITE_THREAD, Step.FORK, Step.WRITE_CALLBACK, Step.STREAM,
+				Step.LONG_STATEMENT);
 		List<Step> under = new ArrayList<>(ProgramFamily.draw(random, 3, writes));
 		under.add(writes.get(random.nextInt(writes.size())));
 		Program<Step> program = new Program<>(settings, List.of(), under, List.of());

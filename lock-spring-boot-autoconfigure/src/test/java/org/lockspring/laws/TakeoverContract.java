@@ -41,6 +41,7 @@ abstract class TakeoverContract {
 			REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_THREAD ] | ended, outcome unknown
 			MYBATIS ONCE OUTER AT_END: [ WRITE_NEW WRITE STALL ] | ended, outcome unknown
 			REQUIRED WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, nothing committed
+			REQUIRED AT_END WAKES_BETWEEN: [ STREAM LONG_STATEMENT STALL WRITE_THREAD ] | ended, outcome unknown
 			""")
 	void aShrunkProgramKeepsTheLaws(String program, String verdict) {
 		assertThat(this.programs.check(program)).isEqualTo(Verdict.holds(verdict));

@@ -9,6 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
+import javax.sql.DataSource;
+
 import jakarta.persistence.EntityManagerFactory;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
@@ -20,7 +22,9 @@ import org.lockspring.laws.Journal.Own;
 import org.lockspring.laws.Takeover.Loss;
 import org.lockspring.laws.Takeover.Moment;
 import org.lockspring.laws.Takeover.Step;
+
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -197,6 +201,17 @@ final class TakeoverRun implements TransactionExecutionListener {
 			});
 			case WRITE_THREAD -> join(onThread(() -> append(THREAD, letter)));
 			case FORK -> fork(letter);
+			case STREAM -> in(Propagation.REQUIRED,
+					() -> busy().stream(List.of(Step.WRITE_NEW, Step.WRITE_THREAD), (next) -> step(next, letter)));
+			case LONG_STATEMENT -> in(Propagation.REQUIRED, () -> {
+				CompletableFuture<Void> thread = onThread(() -> append(THREAD, letter));
+				try {
+					busy().sleep();
+				}
+				finally {
+					join(thread);
+				}
+			});
 			case WRITE_CALLBACK -> {
 				this.hasUnfencedCallback |= this.open.isEmpty();
 				this.hasInnerCallback |= !this.open.isEmpty();
@@ -214,6 +229,10 @@ final class TakeoverRun implements TransactionExecutionListener {
 				reach(Moment.AT_ONCE);
 			}
 		}
+	}
+
+	private BusyConnection busy() {
+		return new BusyConnection(new JdbcTemplate(this.instance.get(DataSource.class)));
 	}
 
 	private void append(int journal, String letter) {
