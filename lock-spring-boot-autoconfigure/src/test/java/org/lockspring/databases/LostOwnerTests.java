@@ -90,11 +90,8 @@ class LostOwnerTests {
 				.collect(Collectors.joining(", "));
 			Job job = new Job(inside, () -> this.holder.jdbc().update("INSERT INTO ballast SELECT 1 FROM " + rows));
 			this.observer.execute("KILL " + job.session);
-			assertSerialOrder(job,
-					() -> Callers.soon()
-						.until(() -> this.observer
-							.queryForList("SELECT 1 FROM information_schema.processlist WHERE id = ?", job.session)
-							.isEmpty()));
+			// This query waits for the rollback
+			assertSerialOrder(job, () -> this.observer.queryForList("SELECT id FROM ballast FOR UPDATE"));
 		}
 
 	}
@@ -152,13 +149,15 @@ class LostOwnerTests {
 				on(job.connection).execute("ROLLBACK");
 			}
 			String entry = " WHERE name = '" + StaleTransactionContract.name(job.key) + "'";
-			Map<String, Object> lease = this.observer.queryForMap("SELECT owner, expires_at FROM lock_entry" + entry);
+			Map<String, Object> lease = this.observer
+				.queryForMap("SELECT owner, token, expires_at FROM lock_entry" + entry);
 			this.successor.expire(job.key);
 			Holder next = this.callers.hold((pause) -> this.successor.methods().now(job.key, () -> {
 				pause.run();
 				this.successor.add(2, 1);
 			}));
-			this.observer.update("UPDATE lock_entry SET owner = ?, expires_at = ?" + entry, lease.values().toArray());
+			this.observer.update("UPDATE lock_entry SET owner = ?, token = ?, expires_at = ?" + entry,
+					lease.values().toArray());
 			job.checks.complete(true);
 			job.commits.complete(true);
 			Callers.soon().until(() -> job.task.isDone() || waitsForTheFence());
