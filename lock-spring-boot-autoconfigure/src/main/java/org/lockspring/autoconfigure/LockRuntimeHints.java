@@ -77,8 +77,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				(type) -> type.withMethod("getConnection", List.of(), ExecutableMode.INVOKE));
 		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_TARGET,
 				(type) -> type.withMethod("getRealDataSource", List.of(), ExecutableMode.INVOKE));
-		DriverSessions.DRIVERS.forEach((driver, getter) -> reflection.registerTypeIfPresent(classLoader, driver,
-				(type) -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE)));
+		DriverSessions.DRIVERS.forEach((driver, getters) -> reflection.registerTypeIfPresent(classLoader, driver,
+				(type) -> getters.forEach((getter) -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE))));
 	}
 
 }

@@ -170,8 +170,8 @@ final class InnoDbInspection {
 		KILLED,
 
 		/**
-		 * It has ended, or belongs to another user. Early versions of MySQL 8.0 also omit
-		 * a killed one.
+		 * It has ended, or belongs to another user. MySQL also omits a killed one for
+		 * most of its rollback.
 		 */
 		UNLISTED,
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.base.jdbc.DriverSessions;
 import org.lockspring.internal.transaction.Testimony;
 import org.lockspring.jdbc.InnoDbInspection.Activity;
 import org.lockspring.jdbc.InnoDbInspection.Owner;
@@ -14,8 +15,10 @@ import org.lockspring.jdbc.InnoDbInspection.Row;
  * take long, so a borrower also looks at what the owner's session is doing.
  *
  * @param connection the id of that session
+ * @param user its user, or empty if that is unknown
  */
-record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, long connection) implements Witness {
+record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, long connection,
+		String user) implements Witness {
 
 	private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
@@ -31,7 +34,7 @@ record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, l
 				return withoutLock(session, owner, row);
 			}
 			if (owner.activity() != Activity.BUSY) {
-				return withLock(owner.activity(), confirmed);
+				return withLock(session, owner.activity(), confirmed);
 			}
 			// The statement may be a deadlock's victim. Only a successor could profit
 			if (confirmed.getAsBoolean()) {
@@ -47,12 +50,14 @@ record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, l
 		}
 	}
 
-	private static Testimony withLock(Activity activity, BooleanSupplier confirmed) {
+	private Testimony withLock(JdbcSession session, Activity activity, BooleanSupplier confirmed) {
 		return switch (activity) {
 			case IDLE -> Testimony.HELD;
 			case KILLED -> Testimony.LOST;
 			case HIDDEN, BUSY -> confirmed.getAsBoolean() ? Testimony.HELD : Testimony.DOUBTFUL;
-			case UNLISTED -> Testimony.NONE;
+			// A user sees all its own sessions
+			case UNLISTED -> (!this.user.isEmpty() && this.user.equals(session.withConnection(DriverSessions::user)))
+					? Testimony.LOST : Testimony.NONE;
 		};
 	}
 

@@ -120,7 +120,8 @@ final class InnoDbWitnesses {
 				return Witness.NONE;
 			}
 			this.written.add(part);
-			return new InnoDbWitness(this.database.inspection, this.rows, witness, this.connection);
+			return new InnoDbWitness(this.database.inspection, this.rows, witness, this.connection,
+					this.session.withConnection(DriverSessions::user));
 		}
 
 		/** A new row can wait for a gap that another key's transaction has locked. */

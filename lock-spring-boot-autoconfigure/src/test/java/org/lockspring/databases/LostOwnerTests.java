@@ -90,6 +90,13 @@ class LostOwnerTests {
 				.collect(Collectors.joining(", "));
 			Job job = new Job(inside, () -> this.holder.jdbc().update("INSERT INTO ballast SELECT 1 FROM " + rows));
 			this.observer.execute("KILL " + job.session);
+			if (this.engine == Engine.MYSQL) {
+				// It hides the session long before the rollback is over
+				Callers.soon()
+					.until(() -> this.observer
+						.queryForList("SELECT 1 FROM information_schema.processlist WHERE id = ?", job.session)
+						.isEmpty());
+			}
 			// This query waits for the rollback
 			assertSerialOrder(job, () -> this.observer.queryForList("SELECT id FROM ballast FOR UPDATE"));
 		}
@@ -110,7 +117,14 @@ class LostOwnerTests {
 
 		@BeforeAll
 		void startApplications() {
-			this.holder = closeAtTheEnd(new Instance(Disguise.pool(this.database, this.sent), "jdbc"));
+			this.holder = closeAtTheEnd(new Instance(Disguise.pool(this.database, (call) -> {
+				// A repetition that fails late must not pass for one on a busy connection
+				if (Thread.currentThread().getName().startsWith("lock-claim")
+						&& call.getMethod().getName().equals("prepareStatement")) {
+					Thread.sleep(100);
+				}
+				return this.sent.invoke(call);
+			}), "jdbc"));
 			this.successor = start("jdbc");
 		}
 

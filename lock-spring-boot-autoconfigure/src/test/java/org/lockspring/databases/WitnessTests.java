@@ -23,6 +23,7 @@ import org.lockspring.leader.LeaderElection;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.ConcurrencyFailureException;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -200,6 +201,25 @@ class WitnessTests {
 				this.callers.complete(() -> audit(instance, key));
 				assertThat(instance.balance(1)).isEqualTo(2);
 			}
+		}
+
+		/** As while the pool's credentials rotate. */
+		@Test
+		void innerTransactionOfAnotherUserCommits() {
+			start("memory");
+			List<DriverManagerDataSource> users = Stream.of("a", "b").map((name) -> {
+				String user = name + System.nanoTime();
+				this.observer.execute("CREATE USER " + user);
+				this.observer.execute("GRANT ALL ON * TO " + user);
+				return new DriverManagerDataSource(this.database.getUrl(), user, "");
+			}).toList();
+			DelegatingDataSource rotating = new DelegatingDataSource(users.get(0));
+			Instance instance = closeAtTheEnd(new Instance(DelegatingDataSource.class, rotating, "memory"));
+			instance.methods().now(newKey(), () -> {
+				rotating.setTargetDataSource(users.get(1));
+				instance.methods().inNewTransaction(() -> instance.add(1, 1));
+			});
+			assertThat(instance.balance(1)).isOne();
 		}
 
 		@Test
