@@ -26,9 +26,6 @@ record ClaimAdditions(List<String> rows, String assignments, String call, Map<St
 
 	private static final String KEY_ROW = "(:resource, :token, :owner, :namespace, {time})";
 
-	private static final String UPDATE = " ON DUPLICATE KEY UPDATE token = IF(resource = :resource, %s, :token), "
-			+ "owner = IF(resource = :resource, owner, :mark), updated_at = IF(resource = :resource, updated_at, {time})";
-
 	static ClaimAdditions of(List<String> rows, Map<String, ?> parameters) {
 		return new ClaimAdditions(rows, "", "", parameters);
 	}
@@ -59,9 +56,11 @@ record ClaimAdditions(List<String> rows, String assignments, String call, Map<St
 	}
 
 	private String insert(Stream<String> keyRow, String token) {
+		String update = " ON DUPLICATE KEY UPDATE token = IF(resource = :resource, " + token + ", :token), "
+				+ "owner = IF(resource = :resource, owner, :mark), updated_at = IF(resource = :resource, updated_at, {time})";
 		return Stream
 			.concat(keyRow, this.rows.stream().map((name) -> "(" + name + ", :token, :mark, :namespace, {time})"))
-			.collect(Collectors.joining(", ", INSERT, UPDATE.formatted(token) + this.assignments));
+			.collect(Collectors.joining(", ", INSERT, update + this.assignments));
 	}
 
 	/** Let an upsert make the call, whether it inserts its row or not. */
