@@ -1,5 +1,6 @@
 package org.lockspring.outage;
 
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -167,7 +168,8 @@ class LettuceOutageTests extends LettuceFixture {
 			await().until(() -> !((List<?>) replica.command("KEYS", name("job"))).isEmpty());
 			master.pause();
 			closeAtTheEnd(master::kill);
-			await().until(() -> replica.info("role").equals("master"));
+			// Sentinel disconnects the clients of the server that it promotes
+			await().ignoreException(UncheckedIOException.class).until(() -> replica.info("role").equals("master"));
 			long start = System.nanoTime();
 			await().ignoreException(LockUnavailableException.class).until(() -> locks.findHolder("job").isPresent());
 			System.out.printf("Mode %s recovered in %.1f s%n", replica.info("redis_mode"),
