@@ -99,8 +99,10 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 				.then(super.doBegin(current, transaction, definition))
 				.then(Mono.defer(() -> fence(current, transaction, definition, leases)))
 				.doOnTerminate(() -> settled.set(true))
-				.doOnCancel(() -> {
-					if (!settled.getAndSet(true)) {
+				// Only after the pool has seen the cancellation. Otherwise, this
+				// transaction could get the connection of an outer one, and keep it
+				.doFinally((signal) -> {
+					if (!settled.get()) {
 						abandon(current);
 					}
 				});

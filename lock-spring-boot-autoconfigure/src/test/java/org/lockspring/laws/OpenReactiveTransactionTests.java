@@ -1,10 +1,14 @@
 package org.lockspring.laws;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
 import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.PoolMetrics;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,7 +30,10 @@ import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
+import org.reactivestreams.Publisher;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.r2dbc.connection.DelegatingConnectionFactory;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -62,7 +69,11 @@ class OpenReactiveTransactionTests {
 	private ReactiveLockTemplate locks;
 
 	private void start(String... properties) {
-		this.context = this.database.start((beans) -> beans.registerBean(ConnectionFactory.class, () -> this.pool),
+		start(this.pool, properties);
+	}
+
+	private void start(ConnectionFactory connections, String... properties) {
+		this.context = this.database.start((beans) -> beans.registerBean(ConnectionFactory.class, () -> connections),
 				List.of(), Stream.concat(Stream.of("lock.correctness.backend=memory"), Stream.of(properties))
 					.toArray(String[]::new));
 		this.locks = this.context.getBean(ReactiveLockTemplate.class);
@@ -149,6 +160,39 @@ class OpenReactiveTransactionTests {
 		call.dispose();
 		transaction(deposit(this.request.withWaitTime(LongTtl.VALUE))).block();
 		assertThat(this.database.amount(this.key)).isOne();
+	}
+
+	@Test
+	void cancelledWaiterDoesNotGetTheConnectionOfItsOuterTransaction() {
+		Thread caller = Thread.currentThread();
+		start(new DelegatingConnectionFactory(this.pool) {
+
+			@Override
+			public Mono<Connection> create() {
+				return Mono.from(super.create()).map((connection) -> stallingAfterRollback(connection, caller));
+			}
+
+		});
+		Disposable call = transaction(
+				this.locks.execute(this.request, (lease) -> transaction(transaction(transaction(Mono.empty())))))
+			.subscribe();
+		PoolMetrics metrics = this.pool.getMetrics().orElseThrow();
+		await().until(() -> metrics.acquiredSize() == 3 && metrics.pendingAcquireSize() == 1);
+		call.dispose();
+		await().untilAsserted(() -> assertThat(metrics.acquiredSize()).isZero());
+	}
+
+	/** The driver's thread goes on, while the thread that has sent a rollback stalls. */
+	private static Connection stallingAfterRollback(Connection connection, Thread stalling) {
+		ProxyFactory proxy = new ProxyFactory(connection);
+		proxy.addAdvice((MethodInterceptor) (call) -> !call.getMethod().getName().equals("rollbackTransaction")
+				? call.proceed() : (Publisher<Void>) (subscriber) -> {
+					connection.rollbackTransaction().subscribe(subscriber);
+					if (Thread.currentThread().equals(stalling)) {
+						await().pollDelay(Duration.ofSeconds(1)).until(() -> true);
+					}
+				});
+		return (Connection) proxy.getProxy();
 	}
 
 	@Test
