@@ -10,8 +10,8 @@ import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlText;
 
 /**
- * What the statement of a claim does besides, so that a {@link Mark} and a
- * {@link Witness} cost no request.
+ * The further work of a claim's statement, so that a {@link Mark} and a {@link Witness}
+ * cost no request.
  *
  * @param rows for InnoDB: the names of further rows to insert or update, as expressions.
  * Their owner is the parameter {@code :mark}

@@ -160,7 +160,7 @@ final class TerminationRights {
 		this.reporter.report(TransactionReports.of(Risk.INNER_COMMIT, false, lease,
 				"it has callbacks, such as after-commit listeners, and shares its lock with another thread's transaction. "
 						+ "The library has no spare connection to keep the next holder from ending that transaction, so "
-						+ "what the callbacks write without a transaction could overwrite the next holder's work",
+						+ "the callbacks' writes outside a transaction could overwrite the next holder's work",
 				"Add REQUIRES_NEW to the listeners that write"));
 	}
 

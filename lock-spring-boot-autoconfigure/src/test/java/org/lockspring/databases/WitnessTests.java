@@ -29,7 +29,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
-/** What the witnesses of claims need, what they leave, and which limits remain. */
+/** The requirements of witnesses, their rows, and the limits that remain. */
 @Tag("slow")
 class WitnessTests {
 

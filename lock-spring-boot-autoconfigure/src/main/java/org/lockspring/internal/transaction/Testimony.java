@@ -1,6 +1,6 @@
 package org.lockspring.internal.transaction;
 
-/** What the database tells a borrower about the claim of another transaction. */
+/** The database's answer to a borrower about the claim of another transaction. */
 public enum Testimony {
 
 	/** The claim is in force. */
