@@ -15,7 +15,7 @@ import org.springframework.transaction.PlatformTransactionManager;
  * The ways to protect the row of a whole job. Those that the targets compare are
  * adjacent, so they take their turns one after the other.
  */
-enum JobContestants {
+enum JobContestants implements JobContestant {
 
 	FOR_UPDATE("SELECT ... FOR UPDATE, no lock", AccountApplication.class,
 			(context) -> context.getBean(Accounts.class)::depositForUpdate),
@@ -62,22 +62,18 @@ enum JobContestants {
 		this.properties = properties;
 	}
 
-	String title() {
+	@Override
+	public String title() {
 		return this.title;
 	}
 
-	/** Return whether this contestant represents its backend among waiters. */
-	boolean hasWaiters() {
+	@Override
+	public boolean hasWaiters() {
 		return this == TRANSACTION || this == JDBC || this == CORRECTNESS;
 	}
 
-	/**
-	 * Start the application.
-	 * @param name keeps its locks apart from those of other applications
-	 * @param port of a Redis on this machine
-	 * @param url of an empty database
-	 */
-	ConfigurableApplicationContext start(String name, int port, String url) {
+	@Override
+	public ConfigurableApplicationContext start(String name, int port, String url) {
 		return OurLocks.application(this.application, port, Contestants.TTL)
 			.properties("spring.datasource.url=" + url, "spring.application.name=" + name,
 					"spring.datasource.hikari.maximum-pool-size=16", "lock.efficiency.backend=redis",
@@ -86,10 +82,8 @@ enum JobContestants {
 			.run();
 	}
 
-	/**
-	 * Return what runs one job on the row with the given id.
-	 */
-	LongConsumer job(ApplicationContext context) {
+	@Override
+	public LongConsumer job(ApplicationContext context) {
 		return this.job.apply(context);
 	}
 

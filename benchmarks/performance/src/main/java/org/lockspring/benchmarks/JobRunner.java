@@ -25,7 +25,9 @@ final class JobRunner implements AutoCloseable {
 
 	private static final Duration HOLD = Duration.ofMillis(20);
 
-	private final JobContestants contestant;
+	private final JobStack stack;
+
+	private final JobContestant contestant;
 
 	private final ConfigurableApplicationContext context;
 
@@ -37,22 +39,22 @@ final class JobRunner implements AutoCloseable {
 
 	private final LongAdder jobs = new LongAdder();
 
-	JobRunner(JobContestants contestant, int redisPort, int postgresPort) {
-		String server = "jdbc:postgresql://127.0.0.1:" + postgresPort + "/";
-		String name = contestant.name().toLowerCase(Locale.ROOT) + "_" + postgresPort;
-		new JdbcTemplate(new DriverManagerDataSource(server + "postgres?user=postgres"))
-			.execute("CREATE DATABASE " + name);
+	JobRunner(JobStack stack, JobContestant contestant, int redisPort, int databasePort) {
+		String name = contestant.name().toLowerCase(Locale.ROOT) + "_" + databasePort;
+		new JdbcTemplate(new DriverManagerDataSource(stack.serverUrl(databasePort))).execute("CREATE DATABASE " + name);
+		this.stack = stack;
 		this.contestant = contestant;
-		this.context = contestant.start(name, redisPort, server + name + "?user=postgres");
+		this.context = contestant.start(name, redisPort, stack.url(databasePort, name));
 		this.jdbc = this.context.getBean(JdbcTemplate.class);
 		this.jdbc.execute("CREATE TABLE account (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)");
-		this.jdbc.update("INSERT INTO account SELECT id, 0 FROM generate_series(0, ?) AS id", ROWS - 1);
-		this.jdbc.execute("CREATE TABLE account_fence (id BIGINT PRIMARY KEY, token BIGINT NOT NULL)");
-		this.jdbc.execute("INSERT INTO account_fence SELECT id, 0 FROM account");
+		for (int id = 0; id < ROWS; id++) {
+			this.jdbc.update("INSERT INTO account VALUES (?, 0)", id);
+		}
+		stack.otherTables().forEach(this.jdbc::execute);
 		this.job = contestant.job(this.context);
 	}
 
-	JobContestants contestant() {
+	JobContestant contestant() {
 		return this.contestant;
 	}
 
@@ -99,10 +101,10 @@ final class JobRunner implements AutoCloseable {
 		long written = Objects.requireNonNull(this.jdbc.queryForObject("SELECT SUM(balance) FROM account", Long.class));
 		Contestant.require(written == this.jobs.sum(),
 				this.contestant + ": " + this.jobs.sum() + " jobs have written " + written);
-		for (String setting : List.of("fsync", "synchronous_commit")) {
-			Contestant.require("on".equals(this.jdbc.queryForObject("SHOW " + setting, String.class)),
-					setting + " is off");
-		}
+		this.stack.durability().forEach((query, expected) -> {
+			String actual = this.jdbc.queryForObject(query, String.class);
+			Contestant.require(expected.equals(actual), query + " returns " + actual + " instead of " + expected);
+		});
 	}
 
 	@Override

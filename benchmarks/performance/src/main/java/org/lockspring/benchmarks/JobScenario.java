@@ -37,7 +37,7 @@ enum JobScenario {
 		return this.title;
 	}
 
-	/** Return whether each response of Redis and PostgreSQL is delayed. */
+	/** Return whether each response of Redis and the database is delayed. */
 	boolean isDelayed() {
 		return this.delayed;
 	}

@@ -7,7 +7,7 @@ import java.util.Properties;
 import java.util.regex.Pattern;
 
 /**
- * The system properties that select what {@link WholeJob} measures, and for how long.
+ * The system properties that select what a whole job measures, and for how long.
  *
  * @param contestants {@code benchmarks.contestants}, an expression for their names
  * @param scenarios {@code benchmarks.job.scenarios}, found in their names
@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
  * @param recording {@code benchmarks.job.jfr}, the file for a flight recording of the
  * rounds; empty for none
  */
-record JobSettings(List<JobContestants> contestants, List<JobScenario> scenarios, int rounds, Duration time,
-		Duration warmUp, String recording) {
+record JobSettings(String contestants, List<JobScenario> scenarios, int rounds, Duration time, Duration warmUp,
+		String recording) {
 
 	private static final String PREFIX = "benchmarks.";
 
@@ -35,15 +35,18 @@ record JobSettings(List<JobContestants> contestants, List<JobScenario> scenarios
 	static JobSettings of(List<String> arguments) {
 		Properties properties = new Properties();
 		arguments.stream().map((pair) -> pair.split("=", 2)).forEach((pair) -> properties.put(pair[0], pair[1]));
-		String contestants = properties.getProperty("contestants", ".*");
 		Pattern scenarios = Pattern.compile(properties.getProperty("job.scenarios", ""));
 		boolean smoke = Boolean.parseBoolean(properties.getProperty("smoke"));
-		return new JobSettings(
-				Arrays.stream(JobContestants.values()).filter((each) -> each.name().matches(contestants)).toList(),
+		return new JobSettings(properties.getProperty("contestants", ".*"),
 				Arrays.stream(JobScenario.values()).filter((each) -> scenarios.matcher(each.name()).find()).toList(),
 				smoke ? 0 : Integer.parseInt(properties.getProperty("job.rounds", "6")),
 				seconds(properties.getProperty("job.seconds", "0.5")),
 				seconds(properties.getProperty("job.warm-up", "75")), properties.getProperty("job.jfr", ""));
+	}
+
+	/** Return who is measured. */
+	List<JobContestant> among(List<JobContestant> all) {
+		return all.stream().filter((each) -> each.name().matches(this.contestants)).toList();
 	}
 
 	private static Duration seconds(String text) {

@@ -124,23 +124,26 @@ final class Targets {
 		}
 		for (JobContestants ours : List.of(JobContestants.CORRECTNESS, JobContestants.LOCKED_TRANSACTION,
 				JobContestants.TRANSACTION)) {
-			atMost(WholeJob.ID, ours.title(), 4, " " + WholeJob.DATABASE_TRIPS,
-					(results) -> results.median(WholeJob.ID, ours.title(), WholeJob.DATABASE_TRIPS));
+			atMost(WholeJob.ID, ours.title(), 4, " " + JdbcOnPostgres.ROUND_TRIPS,
+					(results) -> results.median(WholeJob.ID, ours.title(), JdbcOnPostgres.ROUND_TRIPS));
+		}
+	}
+
+	/** The limits are in the order of the scenarios. */
+	private void wholeJob(JobContestants ours, JobContestants other, double... limits) {
+		for (int i = 0; i < limits.length; i++) {
+			job(WholeJob.ID, JobScenario.values()[i], ours, other, limits[i]);
 		}
 	}
 
 	/**
 	 * Compare each round by itself, because the machine's speed varies between rounds.
-	 * @param limits in the order of the scenarios
 	 */
-	private void wholeJob(JobContestants ours, JobContestants other, double... limits) {
-		for (int i = 0; i < limits.length; i++) {
-			String scenario = JobScenario.values()[i].title();
-			add(WholeJob.ID, ours.title() + ", " + scenario, true, limits[i], " x " + other.title(),
-					(results) -> results.find(WholeJob.ID, ours.title(), scenario)
-						.flatMap(
-								(rounds) -> results.find(WholeJob.ID, other.title(), scenario).map(rounds::dividedBy)));
-		}
+	private void job(String workload, JobScenario scenario, JobContestant ours, JobContestant other, double limit) {
+		String metric = scenario.title();
+		add(workload, ours.title() + ", " + metric, true, limit, " x " + other.title(),
+				(results) -> results.find(workload, ours.title(), metric)
+					.flatMap((rounds) -> results.find(workload, other.title(), metric).map(rounds::dividedBy)));
 	}
 
 	private void oldKeys(String id) {

@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import org.lockspring.testing.FreePorts;
@@ -16,9 +14,6 @@ import org.lockspring.testing.FreePorts;
 final class WholeJob implements Workload {
 
 	static final String ID = "whole-job";
-
-	/** The driver sends BEGIN together with the next statement. */
-	static final String DATABASE_TRIPS = "round trips to PostgreSQL";
 
 	@Override
 	public String id() {
@@ -38,9 +33,8 @@ final class WholeJob implements Workload {
 	}
 
 	private static Jvm startProgram(Session session, EmbeddedPostgres server) {
-		List<Object> arguments = new ArrayList<>(List.of(session.redis().port(), server.getPort()));
-		arguments.addAll(JobSettings.arguments());
-		return Jvm.start(WholeJobProgram.class, arguments.toArray());
+		return Jvm.start(WholeJobProgram.class,
+				WholeJobProgram.arguments(JdbcOnPostgres.class, session.redis().port(), server.getPort()));
 	}
 
 	/**

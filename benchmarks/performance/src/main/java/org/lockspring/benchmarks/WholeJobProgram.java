@@ -25,24 +25,36 @@ final class WholeJobProgram {
 
 	private static final int COUNTED_JOBS = 50;
 
+	private final JobStack stack;
+
 	private final JobSettings settings;
 
 	private final List<JobRunner> direct = new ArrayList<>();
 
 	private final List<JobRunner> delayed = new ArrayList<>();
 
-	private WholeJobProgram(JobSettings settings) {
+	private WholeJobProgram(JobStack stack, JobSettings settings) {
+		this.stack = stack;
 		this.settings = settings;
+	}
+
+	/** Return the arguments for {@link #main}, with the settings of this JVM. */
+	static Object[] arguments(Class<? extends JobStack> stack, int redisPort, int databasePort) {
+		List<Object> arguments = new ArrayList<>(List.of(stack.getName(), redisPort, databasePort));
+		arguments.addAll(JobSettings.arguments());
+		return arguments.toArray();
 	}
 
 	/**
 	 * Tells one line for each sample, and an empty one at the end.
-	 * @param args the ports of Redis and PostgreSQL, and the {@link JobSettings}
+	 * @param args the {@link JobStack}, the ports of Redis and the database, and the
+	 * {@link JobSettings}
 	 */
 	public static void main(String[] args) {
 		try {
-			new WholeJobProgram(JobSettings.of(List.of(args).subList(2, args.length))).run(Integer.parseInt(args[0]),
-					Integer.parseInt(args[1]));
+			JobStack stack = Class.forName(args[0]).asSubclass(JobStack.class).getDeclaredConstructor().newInstance();
+			new WholeJobProgram(stack, JobSettings.of(List.of(args).subList(3, args.length)))
+				.run(Integer.parseInt(args[1]), Integer.parseInt(args[2]));
 		}
 		catch (Exception | Error ex) {
 			ex.printStackTrace();
@@ -53,16 +65,16 @@ final class WholeJobProgram {
 		Jvm.awaitInput();
 	}
 
-	private void run(int redisPort, int postgresPort) throws Exception {
+	private void run(int redisPort, int databasePort) throws Exception {
 		try (DelayProxy redis = new DelayProxy(redisPort, DELAY);
-				DelayProxy postgres = new DelayProxy(postgresPort, DELAY)) {
+				DelayProxy database = new DelayProxy(databasePort, DELAY)) {
 			boolean smoke = this.settings.rounds() == 0;
-			for (JobContestants contestant : this.settings.contestants()) {
-				JobRunner runner = new JobRunner(contestant, redis.port(), postgres.port());
+			for (JobContestant contestant : this.settings.among(this.stack.contestants())) {
+				JobRunner runner = new JobRunner(this.stack, contestant, redis.port(), database.port());
 				this.delayed.add(runner);
-				countRoundTrips(runner, postgres);
+				countRoundTrips(runner, database);
 				if (!smoke && !this.settings.scenarios().stream().allMatch(JobScenario::isDelayed)) {
-					this.direct.add(new JobRunner(contestant, redisPort, postgresPort));
+					this.direct.add(new JobRunner(this.stack, contestant, redisPort, databasePort));
 				}
 			}
 			if (smoke) {
@@ -70,7 +82,7 @@ final class WholeJobProgram {
 			}
 			else {
 				warmUpAndMeasure();
-				Jvm.tell(CONDITIONS, "mean delay", "ms", postgres.meanDelay());
+				Jvm.tell(CONDITIONS, "mean delay", "ms", database.meanDelay());
 			}
 			for (List<JobRunner> runners : List.of(this.direct, this.delayed)) {
 				runners.forEach(JobRunner::verify);
@@ -80,14 +92,14 @@ final class WholeJobProgram {
 	}
 
 	/** The minimum counts: the first job does more, and pools fill in the background. */
-	private static void countRoundTrips(JobRunner runner, DelayProxy postgres) {
+	private void countRoundTrips(JobRunner runner, DelayProxy database) {
 		long fewest = Long.MAX_VALUE;
 		for (int i = 0; i < COUNTED_JOBS; i++) {
-			long before = postgres.roundTrips();
+			long before = database.roundTrips();
 			runner.runOne();
-			fewest = Math.min(fewest, postgres.roundTrips() - before);
+			fewest = Math.min(fewest, database.roundTrips() - before);
 		}
-		Jvm.tell(runner.contestant().title(), WholeJob.DATABASE_TRIPS, "per job", (double) fewest);
+		Jvm.tell(runner.contestant().title(), this.stack.roundTrips(), "per job", (double) fewest);
 	}
 
 	/** Only see that the contestants work, and lose no update. */
