@@ -2,6 +2,7 @@ package org.lockspring.benchmarks;
 
 import java.util.function.LongConsumer;
 
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -28,5 +29,12 @@ interface JobContestant {
 
 	/** Return what runs one job on the row with the given id. */
 	LongConsumer job(ApplicationContext context);
+
+	/** Prepare an application with the same pool as all others. */
+	static SpringApplicationBuilder application(Class<?> configuration, String name, int port, String url) {
+		return OurLocks.application(configuration, port, Contestants.TTL)
+			.properties("spring.datasource.url=" + url, "spring.application.name=" + name,
+					"spring.datasource.hikari.maximum-pool-size=16");
+	}
 
 }

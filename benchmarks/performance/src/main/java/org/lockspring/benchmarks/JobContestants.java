@@ -74,10 +74,9 @@ enum JobContestants implements JobContestant {
 
 	@Override
 	public ConfigurableApplicationContext start(String name, int port, String url) {
-		return OurLocks.application(this.application, port, Contestants.TTL)
-			.properties("spring.datasource.url=" + url, "spring.application.name=" + name,
-					"spring.datasource.hikari.maximum-pool-size=16", "lock.efficiency.backend=redis",
-					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always")
+		return JobContestant.application(this.application, name, port, url)
+			.properties("lock.efficiency.backend=redis", "lock.jdbc.initialize-schema=always",
+					"lock.fencing.jdbc.initialize-schema=always")
 			.properties(this.properties)
 			.run();
 	}
