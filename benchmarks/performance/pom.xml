@@ -143,6 +143,12 @@
 			<version>${jmh.version}</version>
 		</dependency>
 		<dependency>
+			<!-- Only the JPA job runs with the jars of this scope -->
+			<groupId>org.springframework.boot</groupId>
+			<artifactId>spring-boot-hibernate</artifactId>
+			<scope>provided</scope>
+		</dependency>
+		<dependency>
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-starter-test</artifactId>
 			<scope>test</scope>
@@ -169,6 +175,23 @@
 				</configuration>
 			</plugin>
 			<plugin>
+				<groupId>org.apache.maven.plugins</groupId>
+				<artifactId>maven-dependency-plugin</artifactId>
+				<executions>
+					<execution>
+						<id>jpa-class-path</id>
+						<phase>pre-integration-test</phase>
+						<goals>
+							<goal>build-classpath</goal>
+						</goals>
+						<configuration>
+							<includeScope>provided</includeScope>
+							<outputProperty>jpa.class.path</outputProperty>
+						</configuration>
+					</execution>
+				</executions>
+			</plugin>
+			<plugin>
 				<groupId>org.codehaus.mojo</groupId>
 				<artifactId>exec-maven-plugin</artifactId>
 				<version>3.5.0</version>
@@ -184,6 +207,7 @@
 							<arguments>
 								<argument>-cp</argument>
 								<classpath/>
+								<argument>-Djpa.class.path=${jpa.class.path}</argument>
 								<argument>-Dbenchmarks.only=${benchmarks.only}</argument>
 								<argument>-Dbenchmarks.contestants=${benchmarks.contestants}</argument>
 								<argument>-Dbenchmarks.rounds=${benchmarks.rounds}</argument>

@@ -1,6 +1,7 @@
 package org.lockspring.benchmarks;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -43,6 +44,15 @@ final class Jvm implements AutoCloseable {
 		catch (IOException ex) {
 			throw new UncheckedIOException(ex);
 		}
+	}
+
+	/**
+	 * Return the class path with the jars of JPA. Other programs run without them,
+	 * because the starter does more for each lock where it finds Hibernate.
+	 */
+	static String classPathWithJpa() {
+		String jpa = System.getProperty("jpa.class.path", "");
+		return System.getProperty("java.class.path") + (jpa.isEmpty() ? "" : File.pathSeparator + jpa);
 	}
 
 	/** For programs: tell the other side. */

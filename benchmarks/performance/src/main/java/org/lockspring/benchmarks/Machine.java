@@ -19,7 +19,7 @@ final class Machine {
 
 	private static final List<String> LIBRARIES = List.of("spring-boot", "spring-data-redis", "lettuce-core",
 			"shedlock-core", "spring-integration-redis", "redisson", "lock4j-core", "jetcd-core", "curator-framework",
-			"postgresql", "jmh-core");
+			"postgresql", "hibernate-core", "mysql-connector-j", "jmh-core");
 
 	private Machine() {
 	}
@@ -50,7 +50,7 @@ final class Machine {
 
 	private static String version(String library) {
 		Pattern pattern = Pattern.compile(Pattern.quote(library) + "-(\\d.*)\\.jar");
-		for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+		for (String entry : Jvm.classPathWithJpa().split(File.pathSeparator)) {
 			Matcher matcher = pattern.matcher(Path.of(entry).getFileName().toString());
 			if (matcher.matches()) {
 				return matcher.group(1);
