@@ -78,7 +78,7 @@ public final class Benchmarks {
 	/** The workloads of the smoke run, which takes three minutes. */
 	private static List<Workload> smoke() {
 		return List.of(new Commands(), new Uncontended("uncontended-1", 1, false), new HotKey("hot-1x16", 1, 16),
-				HotKey.readers(1, 16), new WholeJob());
+				HotKey.readers(1, 16), new WholeJob(), new JpaJob());
 	}
 
 	private static List<Workload> workloads() {
@@ -93,6 +93,7 @@ public final class Benchmarks {
 		workloads.addAll(StorePairs.all());
 		workloads.addAll(List.of(DatabaseLocks.values()));
 		workloads.add(new WholeJob());
+		workloads.add(new JpaJob());
 		workloads.addAll(List.of(OldKeys.values()));
 		workloads.add(new Renewal());
 		workloads.add(new Aspect());
