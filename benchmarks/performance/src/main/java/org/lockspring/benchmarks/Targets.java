@@ -33,6 +33,7 @@ final class Targets {
 		targets.otherStores();
 		targets.databases();
 		targets.wholeJob();
+		targets.jpaJob();
 		List.of(OldKeys.values()).forEach((server) -> targets.oldKeys(server.id()));
 		targets.costs();
 		targets.startUp(LockMode.EFFICIENCY.name());
@@ -126,6 +127,16 @@ final class Targets {
 				JobContestants.TRANSACTION)) {
 			atMost(WholeJob.ID, ours.title(), 4, " " + JdbcOnPostgres.ROUND_TRIPS,
 					(results) -> results.median(WholeJob.ID, ours.title(), JdbcOnPostgres.ROUND_TRIPS));
+		}
+	}
+
+	private void jpaJob() {
+		List<JobScenario> delayed = Stream.of(JobScenario.values()).filter(JobScenario::isDelayed).toList();
+		for (JobScenario scenario : delayed) {
+			job(JpaJob.ID, scenario, JpaContestants.CORRECTNESS, JpaContestants.REDISSON, 0.75);
+		}
+		for (JobScenario scenario : delayed) {
+			job(JpaJob.ID, scenario, JpaContestants.EFFICIENCY_PAGE, JpaContestants.REDISSON_PAGE, 0.5);
 		}
 	}
 
