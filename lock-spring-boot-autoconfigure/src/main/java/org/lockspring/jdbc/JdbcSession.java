@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -23,11 +24,13 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.internal.base.failure.TransactionConflict;
 import org.lockspring.internal.base.jdbc.LostTransactions;
 import org.lockspring.internal.base.transaction.TransactionConflictException;
+import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.TransactionSession;
 
@@ -168,6 +171,18 @@ final class JdbcSession implements TransactionSession {
 		return this.database.dialect();
 	}
 
+	/** A dialect of the application may have other statements for a claim. */
+	boolean hasBuiltInDialect() {
+		return dialect().getClass().getPackageName().equals(SqlDialect.class.getPackageName());
+	}
+
+	/** Return whether a claim may rely on how InnoDB treats locks and errors. */
+	boolean isInnoDb() {
+		// A lookalike's dialect has no statement that relies on InnoDB's own locks
+		return hasBuiltInDialect() && dialect().has(SqlTrait.LOCKS_GAPS)
+				&& !dialect().text(SqlText.DELETE_UNLOCKED).isEmpty();
+	}
+
 	@Override
 	public List<SqlRow> query(String sql, Map<String, ?> parameters) {
 		return execute(sql, parameters, (statement) -> statement.execute() ? rows(statement) : List.of());
@@ -305,7 +320,18 @@ final class JdbcSession implements TransactionSession {
 
 	@Override
 	public boolean keepsSnapshot() {
-		return withConnection(Connection::getTransactionIsolation) >= Connection.TRANSACTION_REPEATABLE_READ;
+		// Most drivers ask the server
+		BooleanSupplier ask = () -> withConnection(
+				Connection::getTransactionIsolation) >= Connection.TRANSACTION_REPEATABLE_READ;
+		return OpenTransaction.isCurrent(this.dataSource)
+				? TransactionState.askOnce(List.of("keeps snapshot", this.dataSource), ask) : ask.getAsBoolean();
+	}
+
+	/** As {@link SqlDialect#mayHaveStaleSnapshot}. A snapshot lasts until the end. */
+	boolean mayHaveStaleSnapshot() {
+		BooleanSupplier ask = () -> dialect().mayHaveStaleSnapshot(this);
+		return OpenTransaction.isCurrent(this.dataSource)
+				? TransactionState.askUntilTrue(List.of("has snapshot", this.dataSource), ask) : ask.getAsBoolean();
 	}
 
 	SqlError classify(SQLException ex) {

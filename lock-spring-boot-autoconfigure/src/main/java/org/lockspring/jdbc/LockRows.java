@@ -110,7 +110,7 @@ final class LockRows {
 	 */
 	boolean mayHaveStaleSnapshot(boolean joined) {
 		if (joined) {
-			return this.dialect.mayHaveStaleSnapshot(this.session);
+			return this.session.mayHaveStaleSnapshot();
 		}
 		// A server, a wrapper or a listener can give a new transaction a snapshot too
 		List<String> kind = List.of(this.session.url(),

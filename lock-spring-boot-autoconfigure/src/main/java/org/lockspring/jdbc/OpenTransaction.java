@@ -46,13 +46,20 @@ final class OpenTransaction {
 			return false;
 		}
 		Connection connection = connection(dataSource);
-		return ConnectionLocks.with(connection, () -> canWrite(connection));
+		// In auto-commit mode, the transaction belongs to another data source
+		return ConnectionLocks.with(connection,
+				() -> !inspect(connection, connection::getAutoCommit) && !isReadOnly(connection));
 	}
 
-	private static boolean canWrite(Connection connection) {
+	/** MySQL's driver asks the server. */
+	private static boolean isReadOnly(Connection connection) {
+		return TransactionState.askOnce(List.of("read-only", connection),
+				() -> inspect(connection, connection::isReadOnly));
+	}
+
+	private static boolean inspect(Connection connection, Flag flag) {
 		try {
-			// In auto-commit mode, the transaction belongs to another data source
-			return !connection.getAutoCommit() && !connection.isReadOnly();
+			return flag.isSet();
 		}
 		catch (SQLException ex) {
 			LostTransactions.failed(connection, ex);
@@ -170,6 +177,12 @@ final class OpenTransaction {
 		Connection connection = DataSourceUtils.getConnection(dataSource);
 		DataSourceUtils.releaseConnection(connection, dataSource);
 		return connection;
+	}
+
+	private interface Flag {
+
+		boolean isSet() throws SQLException;
+
 	}
 
 }

@@ -12,7 +12,6 @@ import org.lockspring.internal.base.transaction.TransactionCallbacks;
 import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.SqlDialect;
-import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 
 /** Decides which {@link Witness} each claim of one guard gets. */
@@ -52,16 +51,10 @@ final class Witnesses {
 
 	private WitnessSource source(JdbcSession session, TransactionCallbacks callbacks) {
 		SqlDialect dialect = session.dialect();
-		// A dialect of the application may have other statements for a claim
-		if (!dialect.getClass().getPackageName().equals(SqlDialect.class.getPackageName())) {
-			return WitnessSource.NONE;
-		}
-		if (dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
+		if (session.hasBuiltInDialect() && dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
 			return this.postgreSql.begin(session);
 		}
-		// A lookalike's dialect has no statement that relies on InnoDB's own locks
-		return (dialect.has(SqlTrait.LOCKS_GAPS) && !dialect.text(SqlText.DELETE_UNLOCKED).isEmpty())
-				? this.innoDb.begin(session, callbacks) : WitnessSource.NONE;
+		return session.isInnoDb() ? this.innoDb.begin(session, callbacks) : WitnessSource.NONE;
 	}
 
 	/** The transactions of two managers can share one list of callbacks. */

@@ -27,6 +27,7 @@ import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.PessimisticLockingFailureException;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -97,9 +98,14 @@ class SharedLeaseTests {
 				return call.proceed();
 			}), "jdbc"));
 			try (LockLease lease = acquire(instance)) {
-				Holder owner = this.callers.hold((pause) -> inTransaction(instance, List.of(lease), () -> {
-					pauses.put(Thread.currentThread(), pause);
-					acquire(instance).close();
+				// Only a transaction whose manager has no listeners is asked again
+				TransactionTemplate unfollowed = new TransactionTemplate(
+						new JdbcTransactionManager(instance.dataSource()));
+				Holder owner = this.callers.hold((pause) -> unfollowed.executeWithoutResult((status) -> {
+					try (CurrentLock.Scope scope = CurrentLock.attach(lease)) {
+						pauses.put(Thread.currentThread(), pause);
+						acquire(instance).close();
+					}
 				}));
 				this.callers.complete(() -> inTransaction(instance, List.of(lease), () -> instance.add(1, 1)));
 				owner.commit();

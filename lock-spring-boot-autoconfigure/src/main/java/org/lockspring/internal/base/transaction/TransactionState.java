@@ -1,9 +1,12 @@
 package org.lockspring.internal.base.transaction;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -46,6 +49,8 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	private final List<Writer> writers = new ArrayList<>(2);
 
 	private final List<Runnable> checks = new ArrayList<>(0);
+
+	private final Map<Object, Boolean> answers = new HashMap<>(2);
 
 	private Phase phase = Phase.OPEN;
 
@@ -224,6 +229,28 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 			}
 		}
 		return found;
+	}
+
+	/**
+	 * Answer a question whose answer holds for the whole current transaction. Without a
+	 * {@link #status()}, it is asked each time.
+	 */
+	public static boolean askOnce(Object question, BooleanSupplier ask) {
+		Map<Object, Boolean> known = current().map((state) -> state.answers).orElseGet(HashMap::new);
+		// Not with computeIfAbsent, because one question can lead to another
+		Boolean answer = known.get(question);
+		if (answer == null) {
+			answer = ask.getAsBoolean();
+			known.put(question, answer);
+		}
+		return answer;
+	}
+
+	/** As {@link #askOnce}, for a question whose answer can still become true. */
+	public static boolean askUntilTrue(Object question, BooleanSupplier ask) {
+		boolean answer = askOnce(question, ask);
+		current().ifPresent((state) -> state.answers.remove(question, false));
+		return answer;
 	}
 
 	/**
