@@ -86,7 +86,10 @@ final class MySqlDialect extends InnoDbDialect {
 	@Override
 	public List<SqlRow> lock(TransactionSession session, SqlText statement, RowLock row) {
 		if (statement != SqlText.ROW_SELECT) {
-			return super.lock(session, statement, row);
+			// Before any other way to run it, the driver would ask whether it may write
+			SqlSession limited = (statement == SqlText.ROW_UPDATE) ? session : session.withTimeout(row.waitTime());
+			limited.update(text(statement), row.parameters());
+			return List.of();
 		}
 		// SKIP LOCKED would lock the gap behind a busy row
 		boolean waits = !row.waitTime().isZero();
