@@ -26,6 +26,12 @@ record ClaimAdditions(List<String> rows, String assignments, String call, Map<St
 
 	private static final String KEY_ROW = "(:resource, :token, :owner, :namespace, {time})";
 
+	/**
+	 * Overflows in every SQL mode, and with any type of column. The error quotes it, and
+	 * MariaDB's driver logs that.
+	 */
+	private static final String REFUSAL = "9223372036854775807 * LENGTH(CONCAT('refused fencing token: ', resource))";
+
 	static ClaimAdditions of(List<String> rows, Map<String, ?> parameters) {
 		return new ClaimAdditions(rows, "", "", parameters);
 	}
@@ -50,17 +56,32 @@ record ClaimAdditions(List<String> rows, String assignments, String call, Map<St
 				: insert(Stream.of(KEY_ROW), token);
 	}
 
+	/**
+	 * Return a statement that has the effect of {@link SqlText#FENCE_UPDATE} too. It
+	 * fails where that changes no row, because an insert's count cannot tell a refusal.
+	 */
+	String claimOrFail() {
+		String further = this.rows.isEmpty() ? "" : "resource IN (" + String.join(", ", this.rows) + ") OR ";
+		String owner = this.rows.isEmpty() ? ":owner" : "IF(resource = :resource, :owner, :mark)";
+		// The token comes first, because MySQL's assignments see the earlier ones
+		return statement(Stream.of(KEY_ROW), "token = IF(" + further + "(resource = :resource AND {fence_accepts}), "
+				+ ":token, " + REFUSAL + "), owner = " + owner + ", updated_at = {time}");
+	}
+
 	/** Return a statement that only writes the further rows. */
 	String insertAlone() {
 		return insert(Stream.empty(), "token");
 	}
 
 	private String insert(Stream<String> keyRow, String token) {
-		String update = " ON DUPLICATE KEY UPDATE token = IF(resource = :resource, " + token + ", :token), "
-				+ "owner = IF(resource = :resource, owner, :mark), updated_at = IF(resource = :resource, updated_at, {time})";
+		return statement(keyRow, "token = IF(resource = :resource, " + token + ", :token), "
+				+ "owner = IF(resource = :resource, owner, :mark), updated_at = IF(resource = :resource, updated_at, {time})");
+	}
+
+	private String statement(Stream<String> keyRow, String update) {
 		return Stream
 			.concat(keyRow, this.rows.stream().map((name) -> "(" + name + ", :token, :mark, :namespace, {time})"))
-			.collect(Collectors.joining(", ", INSERT, update + this.assignments));
+			.collect(Collectors.joining(", ", INSERT, " ON DUPLICATE KEY UPDATE " + update + this.assignments));
 	}
 
 	/** Let an upsert make the call, whether it inserts its row or not. */

@@ -38,7 +38,7 @@ interface ClaimStatements {
 
 		@Override
 		public void claimInTransaction(FenceTable table, FenceClaim claim, boolean hasRead, Duration timeout) {
-			table.claimInTransaction(claim, hasRead);
+			table.claimInTransaction(claim, hasRead, false);
 		}
 
 		@Override

@@ -85,14 +85,21 @@ record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions added)
 	/**
 	 * Claim a resource in an open transaction.
 	 * @param hasRead whether the transaction may have read data
+	 * @param expired whether the lease is known to have ended. Its claim avoids the error
+	 * of a refusal, which leaves the row locked without a mark until the next statement
 	 * @throws CannotAcquireLockException if the transaction's snapshot is older than the
 	 * newest claim
 	 */
-	void claimInTransaction(FenceClaim claim, boolean hasRead) {
-		if (hasRead && this.session.dialect().mayHaveStaleSnapshot(this.session)) {
+	void claimInTransaction(FenceClaim claim, boolean hasRead, boolean expired) {
+		if (hasRead && this.session.mayHaveStaleSnapshot()) {
 			requireNewSnapshot(claim);
 		}
-		claim(claim, false);
+		if (expired) {
+			claimAndCount(claim, false);
+		}
+		else {
+			claim(claim, false);
+		}
 	}
 
 	/**
@@ -146,6 +153,24 @@ record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions added)
 	 * @param autoCommit whether each statement is a transaction
 	 */
 	void claim(FenceClaim claim, boolean autoCommit) {
+		// After a refusal, this restores the additions, and finds the reason
+		if (!this.session.isInnoDb() || !claimAtOnce(claim)) {
+			claimAndCount(claim, autoCommit);
+		}
+	}
+
+	private boolean claimAtOnce(FenceClaim claim) {
+		this.session.verifyServer();
+		try {
+			this.session.update(this.added.claimOrFail(), row(claim));
+			return true;
+		}
+		catch (DataIntegrityViolationException ex) {
+			return false; // InnoDB has undone only this statement
+		}
+	}
+
+	private void claimAndCount(FenceClaim claim, boolean autoCommit) {
 		this.session.verifyServer();
 		Map<String, ?> row = row(claim);
 		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty()

@@ -145,7 +145,7 @@ final class StaleTransactions {
 
 		@Override
 		public void claimInTransaction(FenceTable table, FenceClaim claim, boolean hasRead, Duration timeout) {
-			Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead);
+			Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead, !this.claimant.isValid());
 			Optional<MarkedTransaction> own = current(table.session());
 			own.flatMap((transaction) -> transaction.mark(claim, this.claimant))
 				.ifPresentOrElse((mark) -> succession(table, mark, own.orElseThrow()).claim(ordinary, timeout),

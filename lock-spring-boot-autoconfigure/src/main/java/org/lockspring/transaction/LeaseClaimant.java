@@ -26,9 +26,14 @@ record LeaseClaimant(ManagedLease lease, long commitsBefore) implements Claimant
 	}
 
 	@Override
-	public boolean isConfirmed() {
+	public boolean isValid() {
 		// A transaction may keep the lock of a handle that is closed
-		return this.lease.acquisition().isValid() && this.lease.isConfirmed();
+		return this.lease.acquisition().isValid();
+	}
+
+	@Override
+	public boolean isConfirmed() {
+		return isValid() && this.lease.isConfirmed();
 	}
 
 	@Override

@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockMode;
@@ -29,6 +31,7 @@ import org.lockspring.testing.LongTtl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
  * The main path of each SQL feature, for servers and settings that get no full contract.
@@ -101,6 +104,41 @@ abstract class ShortContract extends DatabaseFixture {
 		this.fenced.inTransaction(() -> guard.claim(resource, new FencingToken(3, owner)));
 		assertThatExceptionOfType(StaleFencingTokenException.class)
 			.isThrownBy(() -> guard.claim(resource, new FencingToken(2, owner)));
+	}
+
+	/** The row has the token 5. On InnoDB, the claim's condition is not in a WHERE. */
+	@ParameterizedTest
+	@CsvSource(textBlock = """
+			# row's owner, row's namespace, token, owner, sent, accepted
+			a,  jdbc,  6, b,  false, true
+			a,  jdbc,  5, a,  false, true
+			a,  jdbc,  5, b,  false, false
+			a,  jdbc,  5, '', false, true
+			'', jdbc,  5, b,  false, true
+			a,  jdbc,  4, a,  false, false
+			a,  jdbc,  4, '', true,  false
+			a,  none,  6, b,  false, true
+			a,  other, 6, b,  false, false
+			a,  other, 6, b,  true,  true
+			""")
+	void guardAcceptsOnlyALaterAcquisitionOrTheSame(String rowOwner, String namespace, long token, String owner,
+			boolean sent, boolean accepted) {
+		JdbcFencingGuard local = this.fenced.get(JdbcFencingGuard.class);
+		JdbcFencingGuard guard = sent ? local.forSenders() : local;
+		FencingToken presented = new FencingToken(token, owner);
+		// The second has a witness, whose rows are part of the statement
+		for (Consumer<String> claim : List.<Consumer<String>>of((resource) -> guard.claim(resource, presented),
+				(resource) -> this.fenced.inTransaction(() -> guard.claimInTransaction(resource, presented, false)))) {
+			String resource = newKey();
+			local.claim(resource, new FencingToken(5, rowOwner));
+			this.observer.update("UPDATE lock_fence SET namespace = ? WHERE resource = ?", namespace, resource);
+			Throwable refusal = catchThrowable(() -> claim.accept(resource));
+			assertThat(refusal)
+				.matches((thrown) -> accepted ? thrown == null : thrown instanceof StaleFencingTokenException);
+			FencingToken stored = this.observer.queryForObject("SELECT token, owner FROM lock_fence WHERE resource = ?",
+					(row, index) -> new FencingToken(row.getLong(1), row.getString(2).strip()), resource);
+			assertThat(stored).isEqualTo(accepted ? presented : new FencingToken(5, rowOwner));
+		}
 	}
 
 	@ParameterizedTest

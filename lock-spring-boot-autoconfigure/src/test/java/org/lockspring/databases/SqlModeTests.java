@@ -1,5 +1,6 @@
 package org.lockspring.databases;
 
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.lockspring.testing.UsesServer;
@@ -7,6 +8,8 @@ import org.lockspring.testing.UsesServer;
 /** The statements work in each {@code sql_mode} that changes their syntax or meaning. */
 @Tag("slow")
 class SqlModeTests {
+
+	private static final String UNSIGNED = "ALTER TABLE lock_fence MODIFY token BIGINT UNSIGNED NOT NULL";
 
 	@Nested
 	@UsesServer("mariadb")
@@ -84,6 +87,37 @@ class SqlModeTests {
 
 		MySqlWithoutModes() {
 			super(Engine.MYSQL, "");
+		}
+
+	}
+
+	/** Nothing but the statement itself then keeps a value in its range. */
+	@Nested
+	@UsesServer("mysql")
+	class MySqlWithoutModesAndUnsignedTokens extends Contract {
+
+		MySqlWithoutModesAndUnsignedTokens() {
+			super(Engine.MYSQL, "");
+		}
+
+		@BeforeEach
+		void changeColumn() {
+			this.observer.execute(UNSIGNED);
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mariadb")
+	class MariaDbWithoutModesAndUnsignedTokens extends Contract {
+
+		MariaDbWithoutModesAndUnsignedTokens() {
+			super(Engine.MARIADB, "");
+		}
+
+		@BeforeEach
+		void changeColumn() {
+			this.observer.execute(UNSIGNED);
 		}
 
 	}

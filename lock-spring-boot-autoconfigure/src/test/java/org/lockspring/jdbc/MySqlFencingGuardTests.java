@@ -35,7 +35,7 @@ class MySqlFencingGuardTests extends JdbcFencingGuardContract {
 	@Override
 	Optional<String> killsOfWaitingConnections() {
 		return Optional.of("SELECT CONCAT('KILL ', id) FROM information_schema.processlist "
-				+ "WHERE db = DATABASE() AND id <> CONNECTION_ID() AND info LIKE '%UPDATE lock_fence%'");
+				+ "WHERE db = DATABASE() AND id <> CONNECTION_ID() AND info LIKE '%INTO lock_fence%'");
 	}
 
 	@Override

@@ -3,6 +3,9 @@ package org.lockspring.internal.base.transaction;
 /** The lease behind a claim, for a guard that ends stale transactions. */
 public interface Claimant {
 
+	/** Return whether the lease is valid, as far as this process knows. */
+	boolean isValid();
+
 	/** Return whether the lease is valid, and the store confirms that. Blocks. */
 	boolean isConfirmed();
 
