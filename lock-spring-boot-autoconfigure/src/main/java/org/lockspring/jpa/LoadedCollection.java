@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -51,11 +52,11 @@ final class LoadedCollection {
 	private final List<Element> stored;
 
 	/**
-	 * Read the rows of a collection.
-	 * @param row the copy of the collection's owner in {@code reader}
+	 * Compare a collection with its rows.
+	 * @param rows reads the stored elements, given the path of the attribute
 	 */
 	@SuppressWarnings("removal") // the mapping model has no Type for the keys of a map
-	LoadedCollection(StoredValues values, PersistentCollection<?> collection, RowReader reader, Object row) {
+	LoadedCollection(StoredValues values, PersistentCollection<?> collection, Function<String, Object> rows) {
 		this.values = values;
 
 		this.collection = collection;
@@ -74,13 +75,25 @@ final class LoadedCollection {
 		Assert.state(original != null || !(this.replaced || collection.isDirty()),
 				() -> "The read-only collection '%s' has been changed".formatted(path));
 		List<Element> snapshot = (original != null) ? elements(original) : this.current;
-		List<Element> found = elements(reader.collection(this.entry, row, owners.getPropertyValue(row, path)));
+		List<Element> found = elements(rows.apply(path));
 		// The snapshot includes what was added while the collection was still lazy
 		OwningSide side = new OwningSide(values, this.owner);
 		boolean inverse = this.persister.isInverse();
 		this.known = withoutSurplus(snapshot, found, (element) -> inverse && side.isPending(element.value()));
 		this.stored = withoutSurplus(found, snapshot, (element) -> isInsertedEarly(element)
 				|| (inverse && side.isPending(values.managed(this.type, element.value()))));
+	}
+
+	/**
+	 * Read the rows of a collection.
+	 * @param row the copy of the collection's owner in {@code reader}
+	 */
+	static LoadedCollection read(StoredValues values, PersistentCollection<?> collection, RowReader reader,
+			Object row) {
+		CollectionEntry entry = values.session().getPersistenceContextInternal().getCollectionEntry(collection);
+		EntityPersister owners = Objects.requireNonNull(entry.getLoadedPersister()).getOwnerEntityPersister();
+		return new LoadedCollection(values, collection,
+				(path) -> reader.collection(entry, row, owners.getPropertyValue(row, path)));
 	}
 
 	/** Drop the surplus elements that a pending change explains. */

@@ -85,14 +85,25 @@ final class LoadedEntity {
 		return () -> refresh(stale, stored, staleCollections, newerRow, postLoad);
 	}
 
-	/** Some versions of Hibernate filter an eager collection, except in {@code find}. */
+	/**
+	 * A batch only confirms that a collection is unchanged. Its joins can repeat the
+	 * elements of a bag, if they lead to another owner in the batch.
+	 */
 	private LoadedCollection read(PersistentCollection<?> collection, RowReader reader, Object copy) {
-		LoadedCollection fetched = new LoadedCollection(this.values, collection, reader, copy);
+		Object rows = reader.prefetched(collection);
+		LoadedCollection batched = (rows != null) ? new LoadedCollection(this.values, collection, (path) -> rows)
+				: null;
+		return (batched != null && !batched.isStale()) ? batched : readAlone(collection, reader, copy);
+	}
+
+	/** Some versions of Hibernate filter an eager collection, except in {@code find}. */
+	private LoadedCollection readAlone(PersistentCollection<?> collection, RowReader reader, Object copy) {
+		LoadedCollection fetched = LoadedCollection.read(this.values, collection, reader, copy);
 		Object found = (fetched.isFilteredAndEager() && fetched.isStale()) ? reader.find(this.entry) : null;
 		if (found == null) {
 			return fetched;
 		}
-		LoadedCollection joined = new LoadedCollection(this.values, collection, reader, found);
+		LoadedCollection joined = LoadedCollection.read(this.values, collection, reader, found);
 		return joined.isStale() ? fetched : joined;
 	}
 

@@ -5,6 +5,7 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -16,6 +17,7 @@ import org.hibernate.Hibernate;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.event.spi.EventSource;
+import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
 
 import org.springframework.core.NestedExceptionUtils;
@@ -45,21 +47,30 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 		if (types.isEmpty()) {
 			return List.of();
 		}
+		List<ManagedEntity> all = types.values().stream().flatMap(List::stream).toList();
 		var collections = loadedCollections();
 		List<Runnable> refreshes = new ArrayList<>();
 		try (RowReader reader = new RowReader(this.session)) {
-			types.forEach((persister, entities) -> {
-				// After a failure, each row is read by itself
-				attempt(reader, () -> reader.prefetch(persister, entities.stream().map(ManagedEntity::entry).toList()));
-				for (ManagedEntity managed : entities) {
-					List<PersistentCollection<?>> own = collections.getOrDefault(managed.entity(), List.of());
-					attempt(reader, () -> refreshes.add(new LoadedEntity(managed).compare(reader, own)))
-						.ifPresent((failure) -> leaveAlone(managed, reader, failure, own.isEmpty()));
-				}
-			});
+			// After a failure, each row or collection is read by itself
+			types.forEach((persister, entities) -> attempt(reader,
+					() -> reader.prefetch(persister, entities.stream().map(ManagedEntity::entry).toList())));
+			all.stream()
+				.flatMap((managed) -> collections.getOrDefault(managed.entity(), List.of()).stream())
+				.collect(Collectors.groupingBy(this::role, LinkedHashMap::new, Collectors.toList()))
+				.forEach((role, loaded) -> attempt(reader, () -> reader.prefetchCollections(role, loaded)));
+			for (ManagedEntity managed : all) {
+				List<PersistentCollection<?>> own = collections.getOrDefault(managed.entity(), List.of());
+				attempt(reader, () -> refreshes.add(new LoadedEntity(managed).compare(reader, own)))
+					.ifPresent((failure) -> leaveAlone(managed, reader, failure, own.isEmpty()));
+			}
 			refreshes.forEach(Runnable::run);
 		}
-		return types.values().stream().flatMap(List::stream).filter((each) -> !each.doubts().isEmpty()).toList();
+		return all.stream().filter((each) -> !each.doubts().isEmpty()).toList();
+	}
+
+	private CollectionPersister role(PersistentCollection<?> collection) {
+		return Objects.requireNonNull(
+				this.session.getPersistenceContextInternal().getCollectionEntry(collection).getLoadedPersister());
 	}
 
 	/** A version that has not changed vouches for the row, but not for collections. */

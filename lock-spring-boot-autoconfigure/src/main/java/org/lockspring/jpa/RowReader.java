@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,6 +24,7 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.EntityKey;
+import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.internal.FilterImpl;
@@ -51,6 +53,9 @@ final class RowReader implements AutoCloseable {
 
 	/** The types of which {@link #rows} has every row that still exists. */
 	private final Set<EntityPersister> complete = new HashSet<>();
+
+	/** The copies of the caller's collections that were read together. */
+	private final Map<CollectionEntry, PersistentCollection<?>> collections = new HashMap<>();
 
 	private final EventSource session;
 
@@ -115,6 +120,41 @@ final class RowReader implements AutoCloseable {
 		if (found.isEmpty() && !persister.isAffectedByEnabledFilters(this.session.getLoadQueryInfluencers(), false)) {
 			this.complete.add(persister);
 		}
+	}
+
+	/**
+	 * Read collections of one role with few queries, after the rows of their owners.
+	 * @param loaded the caller's collections
+	 */
+	void prefetchCollections(CollectionPersister role, List<PersistentCollection<?>> loaded) {
+		CollectionBatch batch = new CollectionBatch(this.internals, role);
+		if (loaded.size() < 2 || !batch.isPossible()) {
+			return;
+		}
+		PersistenceContext context = this.session.getPersistenceContextInternal();
+		for (int from = 0; from < loaded.size(); from += BATCH) {
+			Map<CollectionEntry, PersistentCollection<?>> copies = new LinkedHashMap<>();
+			for (PersistentCollection<?> collection : loaded.subList(from, Math.min(loaded.size(), from + BATCH))) {
+				CollectionEntry entry = context.getCollectionEntry(collection);
+				Object owner = this.rows.get(context.getEntry(collection.getOwner()).getEntityKey());
+				if (owner != null) {
+					copies.put(entry, unloaded(entry, Hibernate.unproxy(owner)));
+				}
+			}
+			if (copies.size() > 1) {
+				clear();
+				batch.load(List.copyOf(copies.values()));
+				clear();
+				this.collections.putAll(copies);
+			}
+		}
+	}
+
+	/** Return the elements of a collection, if it was read together with others. */
+	@Nullable Object prefetched(PersistentCollection<?> collection) {
+		PersistentCollection<?> copy = this.collections
+			.get(this.session.getPersistenceContextInternal().getCollectionEntry(collection));
+		return (copy != null && copy.wasInitialized()) ? copy.getValue() : null;
 	}
 
 	private <T> List<T> query(Class<T> type, List<Object> ids) {

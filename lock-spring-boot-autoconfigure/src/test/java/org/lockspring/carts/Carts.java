@@ -50,6 +50,14 @@ public final class Carts {
 			"cart_fees (cart_id, fees_order, cents) VALUES (1, 0, 1), (1, 1, 2)",
 			"cart_prices (cart_id, prices_key, cents) VALUES (1, 'n1', 1), (1, 'n2', 2)");
 
+	/** Another cart with rows of its own, whose ids are 5. */
+	public static final List<String> NEIGHBOR = List.of("buyer (id, amount, version) VALUES (5, 5, 0)",
+			"buyer_notes (buyer_id, notes) VALUES (5, 'n5')", "label (id, amount) VALUES (5, 5)",
+			"cart (id, amount, cents, options, buyer_id) VALUES (5, 5, 5, 5, 5)",
+			"item (id, amount, cart_id) VALUES (5, 5, 5)", "visit (id, amount, cart_id) VALUES (5, 5, 5)",
+			"cart_labels (carts_id, labels_id) VALUES (5, 5), (5, 2)", "cart_tags (cart_id, tags) VALUES (5, 'n5')",
+			"cart_fees (cart_id, fees_order, cents) VALUES (5, 0, 5)");
+
 	/** Counts the calls of {@code @PostLoad} methods. */
 	public static final AtomicInteger loads = new AtomicInteger();
 

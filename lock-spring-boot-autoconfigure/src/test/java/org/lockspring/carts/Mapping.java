@@ -83,6 +83,11 @@ public enum Mapping {
 		return entities.find(this.owner, 1L);
 	}
 
+	/** Load the attribute of another entity, which is one of {@link Carts#NEIGHBOR}. */
+	public void loadNeighbor(EntityManager entities) {
+		Hibernate.initialize(value(entities.find(this.owner, 5L)));
+	}
+
 	public String table() {
 		return this.owner.getAnnotation(Entity.class).name();
 	}

@@ -143,9 +143,14 @@ record EntityApplication(ConfigurableApplicationContext context) implements Auto
 	}
 
 	void reset() {
+		reset(List.of());
+	}
+
+	void reset(List<String> furtherRows) {
 		List<String> statements = new ArrayList<>();
 		TABLES.forEach((table) -> statements.add(0, "DELETE FROM " + table));
 		Carts.ROWS.forEach((rows) -> statements.add("INSERT INTO " + rows));
+		furtherRows.forEach((rows) -> statements.add("INSERT INTO " + rows));
 		methods().required(() -> jdbc().batchUpdate(statements.toArray(String[]::new)));
 		factory().getCache().evictAll();
 	}

@@ -91,6 +91,12 @@ abstract class EntityLawsContract {
 			ELEMENT_LIST: REMOVE RIVAL_ADD [ ]                         | refused
 			: REMOVE ADD RIVAL_REMOVE RIVAL_ADD [ ]                    | refused
 			: CHANGE_OWNER FLUSH CHANGE_OWNER RIVAL_CHANGE_OWNER [ ]   | refused
+			NEIGHBOR: READ ADD RIVAL_ADD [ READ ]                      | serial
+			NEIGHBOR: ADD READ [ ]                                     | transparent
+			NEIGHBOR MANY_TO_MANY: READ RIVAL_REMOVE [ READ ]          | serial
+			NEIGHBOR ELEMENT_LIST: READ RIVAL_CHANGE [ READ ]          | serial
+			NEIGHBOR ELEMENT_MAP: CHANGE RIVAL_CHANGE [ ]              | refused
+			NEIGHBOR EMBEDDED_BAG: READ RIVAL_ADD [ READ ]             | serial
 			EMBEDDED: KEEP RIVAL_CHANGE [ CHANGE_KEPT ]                | refused at flush
 			ELEMENT_MAP: KEEP RIVAL_CHANGE [ CHANGE_KEPT ]             | refused at flush
 			: KEEP RIVAL_REMOVE [ CHANGE_KEPT ]                        | refused at flush

@@ -62,6 +62,13 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 
 	}
 
+	/** With another loaded owner, the lock reads the collections in a batch. */
+	enum Neighbor {
+
+		ALONE, NEIGHBOR
+
+	}
+
 	enum Step {
 
 		FIND, FIND_ITEM, READ, READ_ALL, KEEP, CHANGE, CHANGE_OWNER, CHANGE_KEPT, ADD, ADD_TO_KEPT, REMOVE, FLUSH,
@@ -108,7 +115,7 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 	@Override
 	public List<Class<? extends Enum<?>>> dimensions() {
 		return List.of(Mapping.class, View.class, Boundary.class, LockMode.class, Backend.class, Entry.class,
-				Level.class);
+				Level.class, Neighbor.class);
 	}
 
 	@Override

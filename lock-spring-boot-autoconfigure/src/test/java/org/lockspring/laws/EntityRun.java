@@ -24,6 +24,7 @@ import org.lockspring.laws.EntityApplication.Methods;
 import org.lockspring.laws.EntityPrograms.Boundary;
 import org.lockspring.laws.EntityPrograms.Entry;
 import org.lockspring.laws.EntityPrograms.Level;
+import org.lockspring.laws.EntityPrograms.Neighbor;
 import org.lockspring.laws.EntityPrograms.Step;
 import org.lockspring.laws.EntityPrograms.View;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
@@ -83,7 +84,7 @@ final class EntityRun {
 	}
 
 	EntityRun run() {
-		this.application.reset();
+		this.application.reset(this.program.has(Neighbor.NEIGHBOR) ? Carts.NEIGHBOR : List.of());
 		Carts.loads.set(0);
 		try {
 			if (this.program.has(View.OPEN_IN_VIEW)) {
@@ -114,6 +115,9 @@ final class EntityRun {
 
 	private void steps() {
 		before();
+		if (this.program.has(Neighbor.NEIGHBOR) && this.application.session() != null) {
+			this.mapping.loadNeighbor(this.application.session());
+		}
 		this.called = true;
 		try {
 			call(this.program.get(Boundary.class), () -> {

@@ -9,6 +9,7 @@ import java.util.Random;
 import org.lockspring.LockMode;
 import org.lockspring.laws.EntityApplication.Methods;
 import org.lockspring.laws.EntityPrograms.Backend;
+import org.lockspring.laws.EntityPrograms.Neighbor;
 import org.lockspring.laws.EntityRun.Variant;
 import org.lockspring.mappings.Kind;
 
@@ -57,7 +58,7 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 
 	@Override
 	public List<Class<? extends Enum<?>>> dimensions() {
-		return List.of(Kind.class, Origin.class, Scope.class, LockMode.class);
+		return List.of(Kind.class, Origin.class, Scope.class, LockMode.class, Neighbor.class);
 	}
 
 	@Override

@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import org.hibernate.Session;
 import org.lockspring.LockMode;
+import org.lockspring.laws.EntityPrograms.Neighbor;
 import org.lockspring.laws.EntityRun.Variant;
 import org.lockspring.laws.MappingPrograms.Origin;
 import org.lockspring.laws.MappingPrograms.Scope;
@@ -28,6 +29,8 @@ final class MappingRun {
 
 	private final long id = ids.incrementAndGet();
 
+	private final long neighbor = ids.incrementAndGet();
+
 	private final EntityApplication application;
 
 	private final Program<Step> program;
@@ -46,6 +49,9 @@ final class MappingRun {
 	}
 
 	MappingRun run() {
+		if (this.program.has(Neighbor.NEIGHBOR)) {
+			inTransaction(() -> this.kind.instantiate().create(this.application.session(), this.neighbor));
+		}
 		if (this.program.has(Origin.FOUND)) {
 			inTransaction(this::create);
 		}
@@ -65,6 +71,9 @@ final class MappingRun {
 	}
 
 	private void request() {
+		if (this.program.has(Neighbor.NEIGHBOR)) {
+			inTransaction(() -> this.kind.instantiate().find(this.application.session(), this.neighbor).describe());
+		}
 		inTransaction(this.program.has(Origin.FOUND) ? this::describe : this::create);
 		List<Step> before = this.program.before();
 		if (this.variant == Variant.SERIAL) {
