@@ -607,13 +607,13 @@ class ArchitectureTests {
 				below.addAll(List.of("backend", PLACE)); // it decorates the stores
 			}
 			if (entrance.equals(AOP)) {
-				below.addAll(List.of("annotation", KEYS, DATA_SOURCES));
+				below.addAll(List.of("annotation", DATA_SOURCES));
 			}
 			if (entrance.equals("web")) {
 				below.add(HTTP);
 			}
 			if (Set.of(AOP, "jpa").contains(entrance)) {
-				below.add(GATE);
+				below.addAll(List.of(GATE, KEYS));
 			}
 			if (entrance.equals("actuate")) {
 				below.add(BOOT);

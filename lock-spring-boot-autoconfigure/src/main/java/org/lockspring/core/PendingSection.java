@@ -16,6 +16,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.base.keys.LeaseGroup;
 
 /**
  * The opening of a critical section, for every kind of caller: it obtains all locks of a
@@ -48,6 +49,12 @@ final class PendingSection {
 
 	/** The locks for the missing requests, in the order of the current round. */
 	private final List<PendingLock> locks = new ArrayList<>(1);
+
+	/** The leases that the participants have accepted. */
+	private final List<HeldLease> admitted = new ArrayList<>(1);
+
+	/** {@code null} if the call lacks only one lock. */
+	private @Nullable LeaseGroup group;
 
 	private int round;
 
@@ -149,6 +156,7 @@ final class PendingSection {
 			fail(ex);
 			return;
 		}
+		this.group = (this.missing.size() > 1) ? new LeaseGroup() : null;
 		this.asking = true;
 		this.sections.beginAsking();
 		acquire(this.call.since());
@@ -240,8 +248,9 @@ final class PendingSection {
 			HeldLease lease = this.locks.get(i).take();
 			this.current = lease.request();
 			try {
-				this.sections.admit(lease, this.caller.transaction());
-				this.leases.add((this.call.use() != SectionRequest.Use.CALLBACK) ? lease.handOut() : lease);
+				this.sections.admit(lease, this.group, this.caller.transaction());
+				this.admitted.add(lease);
+				this.leases.add(lease);
 			}
 			catch (Throwable ex) {
 				// The admitted leases stay: a transaction may keep them already
@@ -250,7 +259,28 @@ final class PendingSection {
 				return;
 			}
 		}
-		open();
+		if (finishGroup()) {
+			if (this.call.use() != SectionRequest.Use.CALLBACK) {
+				this.admitted.forEach(HeldLease::handOut);
+			}
+			open();
+		}
+	}
+
+	/** Run what the participants do once for all new leases. Its failure refuses them. */
+	private boolean finishGroup() {
+		try {
+			if (this.group != null) {
+				this.group.finish();
+			}
+			return true;
+		}
+		catch (Throwable ex) {
+			this.leases.removeAll(Set.copyOf(this.admitted));
+			this.admitted.forEach((lease) -> Sections.refuse(lease, ex));
+			fail(ex);
+			return false;
+		}
 	}
 
 	private void open() {

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
+import org.lockspring.internal.base.keys.LeaseGroup;
 
 /**
  * Passes the leases of a failed attempt on to the next attempt of the same call. If they
@@ -39,10 +40,10 @@ public final class RetriedCall {
 	public <T extends @Nullable Object> MethodCallback<T, Throwable> attempt(List<LockRequest> requests,
 			MethodCallback<T, Throwable> callback) {
 		unbind();
-		for (HeldLease lease : resume()) {
+		LeaseGroup.forEach(resume(), (lease) -> {
 			lease.entering();
 			this.bindings.add(CurrentLock.bind(lease));
-		}
+		});
 		return new MethodCallback<>() {
 
 			@Override

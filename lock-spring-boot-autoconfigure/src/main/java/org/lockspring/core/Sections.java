@@ -16,6 +16,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.base.keys.LeaseGroup;
 import org.lockspring.internal.base.report.AlreadyLogged;
 
 /**
@@ -170,22 +171,29 @@ final class Sections {
 
 	/**
 	 * Let a lease begin, or release it if a participant refuses it.
+	 * @param group {@code null} if the call acquires no other lease
 	 * @throws RuntimeException if the caller does not get the lock
 	 */
-	void admit(HeldLease lease, SectionCaller.@Nullable Transaction transaction) {
+	void admit(HeldLease lease, @Nullable LeaseGroup group, SectionCaller.@Nullable Transaction transaction) {
+		Runnable admission = (group != null) ? () -> group.add(lease, () -> admit(lease)) : () -> admit(lease);
 		try {
 			if (transaction != null) {
-				transaction.enter(lease, () -> admit(lease));
+				transaction.enter(lease, admission);
 			}
 			else {
-				admit(lease);
+				admission.run();
 			}
 		}
 		catch (Throwable ex) {
-			lease.failed(ex);
-			lease.leaveNow().join();
+			refuse(lease, ex);
 			throw ex;
 		}
+	}
+
+	/** Release a new lease, even if a transaction would keep it. */
+	static void refuse(HeldLease lease, Throwable reason) {
+		lease.failed(reason);
+		lease.leaveNow().join();
 	}
 
 	private void admit(HeldLease lease) {

@@ -14,6 +14,7 @@ import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.keys.LeaseGroup;
 import org.lockspring.internal.base.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -121,7 +122,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	/** Claim the tokens. Blocks while the transactions of older holders are open. */
 	void claim(List<SenderLease> leases) {
-		leases.forEach((lease) -> {
+		LeaseGroup.forEach(leases, (lease) -> {
 			this.participants.get().forEach((participant) -> participant.acquiring(lease.request()));
 			this.participants.get().forEach((participant) -> participant.acquired(lease));
 		});

@@ -23,6 +23,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.StoredNames;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.base.keys.LeaseGroup;
 import org.lockspring.internal.base.line.LockLine;
 import org.lockspring.internal.base.work.EarlyRefresh;
 
@@ -175,7 +176,7 @@ final class TransactionSections {
 			LockCallback<T, E> callback) throws E {
 		List<CurrentLock.Scope> scopes = leases.stream().map(CurrentLock::bind).toList();
 		try {
-			this.participants.forEach((participant) -> leases.forEach(participant::locked));
+			this.participants.forEach((participant) -> LeaseGroup.forEach(leases, participant::locked));
 			return callback.doWithLock(leases.get(leases.size() - 1));
 		}
 		finally {

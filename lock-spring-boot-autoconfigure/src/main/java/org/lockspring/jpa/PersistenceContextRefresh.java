@@ -4,12 +4,14 @@ import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
@@ -25,6 +27,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.gate.GateRequests;
+import org.lockspring.internal.base.keys.LeaseGroup;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.work.EarlyRefresh;
 import org.lockspring.internal.base.work.PendingAdvice;
@@ -44,14 +47,14 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * it lives for a whole web request, including the time before the lock was acquired.
  * Concurrent requests would then overwrite each other's changes, whatever the mode.
  * <p>
- * When a lock has been acquired, the entities and loaded collections of the current
- * persistence context are compared with the database, with one query for each type and
- * one for each collection. What is unchanged there is not touched. What is stale is
- * refreshed, unless that could lose a change of the caller: then the lock is refused. An
- * entity that cannot be compared stays as it is. If its version has changed, the lock is
- * refused. If it has no version, a {@code CORRECTNESS} lock logs one warning per type,
- * and reports an update of the entity as a mistake. Under the lock, the persistence
- * context does not read from the second-level cache.
+ * When a call has acquired its locks, the entities and loaded collections of the current
+ * persistence context are compared with the database, usually with one query for each
+ * type of entity and each mapped collection. What is unchanged there is not touched. What
+ * is stale is refreshed, unless that could lose a change of the caller: then the lock is
+ * refused. An entity that cannot be compared stays as it is. If its version has changed,
+ * the lock is refused. If it has no version, a {@code CORRECTNESS} lock logs one warning
+ * per type, and reports an update of the entity as a mistake. Under the lock, the
+ * persistence context does not read from the second-level cache.
  * <p>
  * Outside a transaction, the persistence context returns its connection to the pool
  * before the caller waits for a lock, and when it has read the entities again. Otherwise,
@@ -73,6 +76,16 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	/** The entities that a caller had changed when it acquired a lock. */
 	private final Map<LockLease, List<Object>> changedBefore = Collections.synchronizedMap(new WeakHashMap<>());
 
+	/** The leases whose call has another one that looks for unwritten changes. */
+	private final Set<LockLease> accompanying = Collections
+		.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
+
+	/**
+	 * The locks whose refresh waits for a later key of their call. If that key fails, a
+	 * transaction may keep them.
+	 */
+	private final Map<EventSource, Set<String>> unrefreshed = Collections.synchronizedMap(new WeakHashMap<>());
+
 	/** A session keeps its listener alive, which refers to the session. */
 	private final Map<EventSource, Reference<UnverifiedEntities>> unverified = Collections
 		.synchronizedMap(new WeakHashMap<>());
@@ -84,6 +97,8 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	private final boolean refresh;
 
 	private final Reporter reporter = new Reporter();
+
+	private final RepeatedReads reads = new RepeatedReads(this.reporter);
 
 	/** Create a participant for all persistence contexts of the application. */
 	public PersistenceContextRefresh() {
@@ -152,7 +167,13 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	 */
 	@Override
 	public void acquired(ManagedLease lease) {
-		locked(lease);
+		withOthers(lease, this::acquired);
+	}
+
+	private void acquired(List<LockLease> leases) {
+		locked(leases);
+		LockLease lease = strongest(leases);
+		leases.stream().filter((other) -> !other.equals(lease)).forEach(this.accompanying::add);
 		List<Object> changed = sessions().stream()
 			.filter((session) -> !session.isTransactionInProgress())
 			.flatMap((session) -> entities(session, lease).changed().stream())
@@ -169,23 +190,52 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	 */
 	@Override
 	public void locked(LockLease lease) {
+		withOthers(lease, this::locked);
+	}
+
+	/** Do some work once for all leases of a call, after the last claim. */
+	private void withOthers(LockLease lease, Consumer<List<LockLease>> work) {
+		List<EventSource> sessions = sessions();
+		if (!sessions.isEmpty() && LeaseGroup.postpone(this, lease, work)) {
+			sessions.forEach((session) -> this.unrefreshed.computeIfAbsent(session, (absent) -> new HashSet<>())
+				.add(lease.name()));
+		}
+		else {
+			work.accept(List.of(lease));
+		}
+	}
+
+	/** Return the lease of a call whose key and mode appear in reports. */
+	private static LockLease strongest(List<LockLease> leases) {
+		return leases.stream()
+			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS)
+			.findFirst()
+			.orElse(leases.get(0));
+	}
+
+	private void locked(List<LockLease> leases) {
+		LockLease lease = strongest(leases);
 		try {
-			sessions().forEach((session) -> enter(session, lease));
+			for (EventSource session : sessions()) {
+				leases.forEach((each) -> this.cache.begin(session, each));
+				enter(session, lease);
+				this.unrefreshed.remove(session);
+			}
 			watchCallbacks(lease);
 		}
 		catch (RuntimeException ex) {
-			sessions().forEach((session) -> this.cache.end(session, lease));
+			sessions().forEach((session) -> leases.forEach((each) -> this.cache.end(session, each)));
 			throw ex;
 		}
 	}
 
 	private void enter(EventSource session, LockLease lease) {
-		this.cache.begin(session, lease);
 		if (this.refresh && this.origins.mayDiffer(session)) {
 			PendingAdvice.postpone(session, () -> enter(session, lease));
 		}
 		else if (this.refresh && EarlyRefresh.of(lease).filter(EarlyRefresh::isCurrent).isEmpty()) {
 			List<ManagedEntity> doubted = entities(session, lease).refresh();
+			this.reads.add(session, lease);
 			if (lease.mode() == LockMode.CORRECTNESS) {
 				doubted.forEach((managed) -> watch(session).add(managed, lease));
 			}
@@ -200,6 +250,10 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 
 	@Override
 	public void reentering(ManagedLease lease) {
+		if (sessions().stream()
+			.anyMatch((session) -> this.unrefreshed.getOrDefault(session, Set.of()).contains(lease.name()))) {
+			locked(List.of(lease));
+		}
 		sessions().forEach((session) -> this.cache.begin(session, lease));
 	}
 
@@ -242,6 +296,9 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	 */
 	@Override
 	public boolean keep(ManagedLease lease, Runnable release) {
+		if (this.accompanying.remove(lease)) {
+			return false;
+		}
 		Set<Object> changed = Collections.newSetFromMap(new IdentityHashMap<>());
 		changed.addAll(Objects.requireNonNullElse(this.changedBefore.remove(lease), List.of()));
 		try {

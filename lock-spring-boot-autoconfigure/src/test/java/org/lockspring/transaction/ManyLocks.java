@@ -1,9 +1,12 @@
 package org.lockspring.transaction;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
+import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
@@ -23,6 +26,7 @@ import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.boot.transaction.autoconfigure.TransactionManagerCustomizationAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -33,6 +37,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** An application that uses many locks in one transaction. */
 final class ManyLocks implements AutoCloseable {
+
+	static final int MAX_LOCKS = 1500;
 
 	private final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 
@@ -52,7 +58,7 @@ final class ManyLocks implements AutoCloseable {
 					"lock.correctness.backend=" + correctnessBackend, "lock.namespace=many", LongTtl.PROPERTY)
 			.applyTo(this.context);
 		this.context.registerBean(PersistenceManagedTypes.class,
-				() -> PersistenceManagedTypes.of(Article.class.getName()));
+				() -> PersistenceManagedTypes.of(Article.class.getName(), Post.class.getName()));
 		this.context.register(Configurations.getClasses(AutoConfigurations.of(DataSourceAutoConfiguration.class,
 				this.jpa ? HibernateJpaAutoConfiguration.class : DataSourceTransactionManagerAutoConfiguration.class,
 				TransactionAutoConfiguration.class, TransactionManagerCustomizationAutoConfiguration.class,
@@ -61,6 +67,11 @@ final class ManyLocks implements AutoCloseable {
 		this.locks = this.context.getBean(LockTemplate.class);
 		if (this.jpa) {
 			inTransaction(() -> entities().persist(new Article()));
+			inTransaction(() -> IntStream.range(0, MAX_LOCKS).forEach((id) -> {
+				Post post = new Post();
+				post.id = id;
+				entities().persist(post);
+			}));
 		}
 	}
 
@@ -94,7 +105,24 @@ final class ManyLocks implements AutoCloseable {
 			case ALL_INSIDE -> inTransaction(() -> this.locks.executeAll(all, (lease) -> true));
 			case ALL_AROUND -> lock(all, () -> inTransaction(() -> {
 			}));
+			case ALL_AFTER_THEIR_ENTITIES -> inView(count, () -> lock(all, () -> inTransaction(() -> {
+			})));
+			case ALL_INSIDE_AFTER_THEIR_ENTITIES ->
+				inView(count, () -> inTransaction(() -> this.locks.executeAll(all, (lease) -> true)));
 			case ALL_AROUND_A_LOOP -> lock(all, () -> inTransaction(() -> all.forEach(this::lock)));
+		}
+	}
+
+	/** Run code in a web request that has loaded some entities. */
+	private void inView(int loaded, Runnable handler) {
+		EntityManagerFactory factory = this.context.getBean(EntityManagerFactory.class);
+		try (EntityManager request = factory.createEntityManager()) {
+			TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(request));
+			request.createQuery("FROM post p JOIN FETCH p.tags WHERE p.id < " + loaded, Post.class).getResultList();
+			handler.run();
+		}
+		finally {
+			TransactionSynchronizationManager.unbindResource(factory);
 		}
 	}
 
@@ -143,7 +171,7 @@ final class ManyLocks implements AutoCloseable {
 	boolean supports(Shape shape) {
 		return switch (shape) {
 			case LOOP_OF_SAVEPOINTS -> !this.jpa;
-			case LOOP_WITH_AN_ENTITY -> this.jpa;
+			case LOOP_WITH_AN_ENTITY, ALL_AFTER_THEIR_ENTITIES, ALL_INSIDE_AFTER_THEIR_ENTITIES -> this.jpa;
 			// Each lock begins a transaction, for which Spring suspends all callbacks
 			case LOOP_AGAIN_AFTER_THE_COMMIT -> !this.transactionLocks;
 			default -> true;
@@ -158,7 +186,19 @@ final class ManyLocks implements AutoCloseable {
 	enum Shape {
 
 		LOOP, LOOP_TWICE, LOOP_WITH_AN_ENTITY, LOOP_WITH_CALLBACKS, LOOP_AGAIN_AFTER_THE_COMMIT,
-		LOOP_OF_NEW_TRANSACTIONS, LOOP_OF_SAVEPOINTS, ALL_INSIDE, ALL_AROUND, ALL_AROUND_A_LOOP
+		LOOP_OF_NEW_TRANSACTIONS, LOOP_OF_SAVEPOINTS, ALL_INSIDE, ALL_AROUND, ALL_AROUND_A_LOOP,
+		ALL_AFTER_THEIR_ENTITIES, ALL_INSIDE_AFTER_THEIR_ENTITIES
+
+	}
+
+	@Entity(name = "post")
+	static class Post {
+
+		@Id
+		long id;
+
+		@ElementCollection
+		Set<String> tags = new HashSet<>(Set.of("new"));
 
 	}
 

@@ -19,7 +19,7 @@ import org.lockspring.transaction.ManyLocks.Shape;
 @UsesServer("h2")
 class ManyLocksTests {
 
-	private static final int FEW = 150;
+	private static final int FEW = ManyLocks.MAX_LOCKS / 10;
 
 	@ParameterizedTest
 	@CsvSource({ "JDBC, memory, EFFICIENCY", "JDBC, memory, CORRECTNESS" })

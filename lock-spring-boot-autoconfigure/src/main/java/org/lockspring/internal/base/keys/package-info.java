@@ -1,5 +1,6 @@
 /**
- * Compares the keys of locks that do not exclude each other. No API.
+ * Groups the keys of one call, and compares those of locks that do not exclude each
+ * other. No API.
  */
 @NullMarked
 package org.lockspring.internal.base.keys;
