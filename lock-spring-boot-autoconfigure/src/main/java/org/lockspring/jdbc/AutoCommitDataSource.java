@@ -114,7 +114,7 @@ final class AutoCommitDataSource extends DelegatingDataSource {
 			try {
 				// For an unreachable server. The timeout of a statement ends earlier,
 				// because it keeps the connection alive
-				long limit = Math.min(this.timeout.plusSeconds(1).toMillis(), Integer.MAX_VALUE);
+				long limit = Math.min((JdbcSession.seconds(this.timeout) + 1L) * 1000, Integer.MAX_VALUE);
 				if (networkTimeout != null && (networkTimeout == 0 || networkTimeout > limit)) {
 					connection.setNetworkTimeout(Runnable::run, (int) limit);
 				}

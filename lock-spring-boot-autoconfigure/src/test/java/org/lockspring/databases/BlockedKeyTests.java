@@ -2,6 +2,7 @@ package org.lockspring.databases;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -17,6 +18,8 @@ import org.lockspring.RetryableLockFailures;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.test.system.CapturedOutput;
@@ -47,6 +50,21 @@ class BlockedKeyTests {
 
 		MySql() {
 			super(Engine.MYSQL);
+		}
+
+		/** If both expire together, the driver can hide a closed socket from its pool. */
+		@Test
+		void networkTimeoutEndsASecondAfterTheRoundedTimeoutOfAClaim() {
+			List<Object> timeouts = new CopyOnWriteArrayList<>();
+			HikariDataSource pool = closeAtTheEnd(Disguise.pool(this.database, (call) -> {
+				if (call.getMethod().getName().equals("setNetworkTimeout")) {
+					timeouts.add(call.getArguments()[1]);
+				}
+				return call.proceed();
+			}));
+			closeAtTheEnd(new JdbcFencingGuard(pool, "jdbc", Duration.ofMillis(1), Duration.ofDays(7))).claim(newKey(),
+					new FencingToken(1));
+			assertThat(timeouts).contains(2000).doesNotContain(1001);
 		}
 
 	}
