@@ -66,8 +66,8 @@ final class RepeatedReads {
 		String origin = TransactionReports.origin(lease);
 		Report report = new Report(Risk.REPEATED_REFRESH, false, origin.isEmpty() ? caller() : origin,
 				"its locks are slow, because each compares all entities of a large persistence context with the database",
-				"In a loop, call EntityManager.flush() and clear() after each item, or acquire all locks first with "
-						+ "LockTemplate.executeAll")
+				"Acquire all locks first with LockTemplate.executeAll. Or loop over ids instead of entities, and call "
+						+ "EntityManager.clear() after each item; inside a transaction, call flush() before that")
 			.underLock(lease.key());
 		return report.on("%s, after %d rows had been read again".formatted(report.occasion(), rows));
 	}

@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -135,6 +137,24 @@ class SeveralKeysTests {
 		assertThat(output.getAll().lines().filter((line) -> line.contains("repeated-refresh"))).singleElement()
 			.asString()
 			.contains("WARN", "SeveralKeysTests#lock: ", "100000 rows", "clear()", "executeAll");
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void loopOverIdsWithClearStoresEveryChangeAndComparesOnce(boolean inTransaction) {
+		Runnable loop = () -> this.catalog.shelves(3).stream().map((shelf) -> shelf.id).toList().forEach((id) -> {
+			lock(requests("shelf:" + id),
+					() -> this.catalog.inTransaction(() -> this.catalog.entities.find(Shelf.class, id).visits++));
+			if (inTransaction) {
+				this.catalog.entities.flush();
+			}
+			this.catalog.entities.clear();
+		});
+		this.catalog.inView(
+				() -> assertThat(this.catalog.queries(inTransaction ? () -> this.catalog.inTransaction(loop) : loop))
+					.filteredOn((sql) -> sql.contains(" in ("))
+					.hasSize(1));
+		assertThat(this.catalog.jdbc.queryForObject("SELECT SUM(visits) FROM shelf", Integer.class)).isEqualTo(3);
 	}
 
 	private Shelf staleShelf() {
