@@ -95,6 +95,7 @@ class RequestCountTests {
 				unlocked,      memory,      1,    0,     3,   5,   5
 				efficient,     memory,      1,    0,     3,   5,   5
 				correct,       memory,      1,    0,     4,   8,   7
+				efficient,     memory,      5,    0,     2,   4,   4
 				correct,       memory,      5,    0,     7,   15,  14
 				efficient,     memory,      5,    1,     7,   8,   8
 				correct,       memory,      5,    1,     22,  29,  28
