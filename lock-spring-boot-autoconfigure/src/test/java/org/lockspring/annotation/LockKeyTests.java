@@ -148,8 +148,8 @@ class LockKeyTests {
 	void valuesWithoutAStableTextAreRefused() {
 		Object[] values = { new Object(), Optional.of("a"), Optional.empty(), Stream.of("a"), Map.of("a", "b"),
 				(Runnable) () -> {
-				}, List.of(List.of("a")), List.of(), new Object[0], Arrays.asList("a", null),
-				new Object[] { new int[] { 1 } }, new Textless() };
+				}, List.of(List.of()), List.of(), new Object[0], Arrays.asList("a", null),
+				new Object[] { List.of(Map.of()) }, new Textless() };
 		for (Object value : values) {
 			assertThatExceptionOfType(LockKeyException.class).as(value.getClass().getName())
 				.isThrownBy(() -> keys("#id", value, 0));
@@ -238,9 +238,9 @@ class LockKeyTests {
 			#name.trimm()     | no method trimm()       | java.lang.String
 			order(#id)        | without a target        | T(com.example.Keys)
 			#root.metod.name  | 'metod'                 | order:#{#id}
-			'a' + #names      | #names is not a single  | #names.!['order:' + #this]
-			a:#{#n}:#{#ids}   | its type is List        | #ids.!['order:' + #this]
-			#ids + 'a'        | its type is List        | #ids.!['order:' + #this]
+			'a' + #names      | #names is not a single  | #names.!['a' + #this]
+			a:#{#n}:#{#ids}   | its type is List        | #ids.!['a:' + #n + ':' + #this]
+			#ids + 'a'        | its type is List        | #ids.![#this + 'a']
 			'a' + #ids.![#this] | its type is List      | one lock per element
 			'a' + #maybe      | its type is Optional    | orElse
 			#map              | its type is Map         | #map['id']

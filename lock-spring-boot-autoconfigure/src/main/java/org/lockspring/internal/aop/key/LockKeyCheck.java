@@ -104,25 +104,25 @@ public final class LockKeyCheck {
 	 */
 	void checkKey(SpelNode key) {
 		check(key, Root.class, Root.class);
-		checkParts(key, true);
+		checkParts(key, key);
 	}
 
 	/**
 	 * Check the values that every call turns into text. Only a whole key may be a list.
 	 */
-	private void checkParts(SpelNode part, boolean whole) {
+	private void checkParts(SpelNode part, SpelNode key) {
 		Class<?> type = this.inferred.get(part);
 		if (part instanceof OpPlus && part.getChildCount() == 2) {
-			checkParts(part.getChild(0), false);
-			checkParts(part.getChild(1), false);
+			checkParts(part.getChild(0), key);
+			checkParts(part.getChild(1), key);
 		}
 		else if (type == Optional.class || (type != null && Map.class.isAssignableFrom(type))) {
 			throw refuse("%s is not a single value: its type is %s".formatted(part.toStringAST(), type.getSimpleName()),
 					"Take a value from it, as in #map['id'] or #optional.orElse('none')");
 		}
-		else if (!whole && type != null && (type.isArray() || Collection.class.isAssignableFrom(type))) {
+		else if (!part.equals(key) && type != null && (type.isArray() || Collection.class.isAssignableFrom(type))) {
 			throw refuse("%s is not a single value: its type is %s".formatted(part.toStringAST(), type.getSimpleName()),
-					"For one lock per element, write the key as %s.!['order:' + #this]".formatted(part.toStringAST()));
+					KeyLists.projection(key, part));
 		}
 	}
 

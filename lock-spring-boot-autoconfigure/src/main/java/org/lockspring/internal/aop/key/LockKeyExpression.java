@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -84,7 +85,8 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 	 */
 	public static LockKeyExpression parse(String text, String method, Method declaring, Reporter reporter,
 			ConfigurableBeanFactory beans) {
-		return parse(text, method, declaring, beans, (node) -> strict(node, new EmptyParts(method + " key", reporter)));
+		return parse(text, method, declaring, beans,
+				(node) -> strict(node, node, new EmptyParts(method + " key", reporter)));
 	}
 
 	/** Parse an expression whose {@linkplain KeyValue value} may have empty parts. */
@@ -137,15 +139,18 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 	/**
 	 * Return an expression whose {@code +} refuses operands without a stable text,
 	 * wherever the result can become a part of the key.
+	 * @param whole the concatenation that has the node as an operand, or else the node
 	 */
-	private static SpelNodeImpl strict(SpelNodeImpl node, EmptyParts empty) {
+	private static SpelNodeImpl strict(SpelNodeImpl node, SpelNode whole, EmptyParts empty) {
 		int start = node.getStartPosition();
 		int end = node.getEndPosition();
 		SpelNodeImpl[] children = new SpelNodeImpl[node.getChildCount()];
-		Arrays.setAll(children, (i) -> strict((SpelNodeImpl) node.getChild(i), empty));
-		if (node instanceof OpPlus && children.length == 2) {
-			return new OpPlus(start, end, new Operand(empty.watch(children[0], false)),
-					new Operand(empty.watch(children[1], false)));
+		boolean plus = node instanceof OpPlus && children.length == 2;
+		Arrays.setAll(children, (i) -> strict((SpelNodeImpl) node.getChild(i), plus ? whole : node.getChild(i), empty));
+		if (plus) {
+			Arrays.setAll(children, (i) -> new Operand(empty.watch(children[i], false),
+					() -> KeyLists.projection(whole, node.getChild(i))));
+			return new OpPlus(start, end, children);
 		}
 		if (node instanceof CompoundExpression) {
 			return new CompoundExpression(start, end, children);
@@ -185,7 +190,8 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 			return List.of(this.text);
 		}
 		try {
-			return keys(this.expression.getValue(state(call)));
+			Object value = this.expression.getValue(state(call));
+			return keys(KeyLists.isList(value) ? KeyLists.elements(value, this::source) : value);
 		}
 		catch (InvalidLockDefinitionException ex) {
 			throw ex; // an empty part, with lock.on-mistake=fail
@@ -197,8 +203,14 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 			// The exception's own message may contain values
 			String reason = (ex instanceof SpelEvaluationException spel) ? spel.getMessageCode().name()
 					: ex.getClass().getSimpleName();
-			throw failure("could not be evaluated: " + reason, ex);
+			throw failure("could not be evaluated: " + reason + KeyLists.hint(ex), ex);
 		}
+	}
+
+	/** Return the text in a form that can be a part of another expression. */
+	private String source() {
+		return this.text.contains("#{")
+				? concatenation(parser.parseExpression(this.text, ParserContext.TEMPLATE_EXPRESSION)) : this.text;
 	}
 
 	ExpressionState state(Root call) {
@@ -245,6 +257,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 		return new LockKeyException("Lock key \"%s\" of %s %s".formatted(this.text, this.method, problem), cause);
 	}
 
+	/** Refuses nested lists, on which the stored keys of submissions depend. */
 	static List<String> keys(@Nullable Object value) {
 		if (ObjectUtils.isArray(value)) {
 			return keys(Arrays.asList(ObjectUtils.toObjectArray(value)));
@@ -292,13 +305,20 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 	 */
 	private static final class Operand extends SpelNodeImpl {
 
-		Operand(SpelNodeImpl node) {
+		private final Supplier<String> remedyForList;
+
+		Operand(SpelNodeImpl node, Supplier<String> remedyForList) {
 			super(node.getStartPosition(), node.getEndPosition(), node);
+			this.remedyForList = remedyForList;
 		}
 
 		@Override
 		public TypedValue getValueInternal(ExpressionState state) {
 			Object value = this.children[0].getValue(state);
+			if (KeyLists.isList(value)) {
+				throw new LockKeyException("%s is not a single value: its type is %s. %s".formatted(toStringAST(),
+						ObjectUtils.nullSafeClassName(value), this.remedyForList.get()));
+			}
 			String text = text(value, "a part of it");
 			return new TypedValue((value instanceof Number) ? value : text);
 		}

@@ -48,7 +48,11 @@ public final class LockAttributes {
 				? LockKeyExpression.parseValue(text, subject, declaring, this.beanFactory)
 				: LockKeyExpression.parse(text, subject, declaring, this.reporter, this.beanFactory);
 		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);
-		return election ? key.unquoted() : key;
+		if (election) {
+			return key.unquoted();
+		}
+		new LiteralCallCheck(this.beanFactory, this.reporter).check(key);
+		return key;
 	}
 
 	public void checkNotEmpty(String subject, String text, String consequence) {
