@@ -105,8 +105,12 @@ final class LockCollection {
 		return new Deployment(this.database.runCommand(new Document("hello", 1)));
 	}
 
-	/** Check the collection, and create it with its TTL index. */
-	void prepare() {
+	/**
+	 * Check the collection, and create it with its TTL index.
+	 * @param mayRepeat whether the caller would try again after a passing failure
+	 * @return whether it need not try again
+	 */
+	boolean prepare(boolean mayRepeat) {
 		List<Document> indexes = this.documents.listIndexes().into(new ArrayList<>());
 		// The index of the ids has the collation of the collection
 		if (indexes.stream().anyMatch((index) -> "_id_".equals(index.get("name")) && index.containsKey("collation"))) {
@@ -114,22 +118,25 @@ final class LockCollection {
 					"it has a collation, so different keys or owners could count as equal",
 					"Stop all instances, and drop the collection. The library creates it again");
 		}
-		if (indexes.stream().noneMatch((index) -> index.get("key", Document.class).containsKey("deleteAt"))) {
-			createIndex();
-		}
+		return indexes.stream().anyMatch((index) -> index.get("key", Document.class).containsKey("deleteAt"))
+				|| createIndex(mayRepeat);
 	}
 
-	private void createIndex() {
+	private boolean createIndex(boolean mayRepeat) {
 		try {
 			write((documents) -> documents.createIndex(Indexes.ascending("deleteAt"),
 					new IndexOptions().expireAfter(0L, TimeUnit.SECONDS)));
 		}
 		catch (MongoException ex) {
+			if (mayRepeat && MongoFailure.of(ex) == MongoFailure.PASSING) {
+				return false;
+			}
 			this.reporter.suspect(Risk.MISSING_TTL_INDEX, this.documents.getNamespace().toString(),
 					"its TTL index could not be created (%s). Locks work, but their documents are never deleted"
 						.formatted(ex.getMessage()),
 					"Run: " + CREATE_INDEX);
 		}
+		return true;
 	}
 
 	/**

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -71,6 +72,9 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 
 	/** The prepared databases, by name. A factory may have one for each tenant. */
 	private final Map<String, Deployment> prepared = new ConcurrentHashMap<>();
+
+	/** Those whose index an outage has prevented. A second failure is reported. */
+	private final Set<String> interrupted = ConcurrentHashMap.newKeySet();
 
 	/** The thread that withdraws an attempt may have no tenant. */
 	private final Map<LockAttempt, LockCollection> unanswered = Collections.synchronizedMap(new WeakHashMap<>());
@@ -158,8 +162,12 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 		if (deployment == null) {
 			deployment = collection.deployment();
 			deployment.checkVersion(this.reporter);
-			collection.prepare();
-			this.prepared.put(collection.databaseName(), deployment);
+			if (collection.prepare(!this.interrupted.contains(collection.databaseName()))) {
+				this.prepared.put(collection.databaseName(), deployment);
+			}
+			else {
+				this.interrupted.add(collection.databaseName());
+			}
 		}
 		return deployment;
 	}

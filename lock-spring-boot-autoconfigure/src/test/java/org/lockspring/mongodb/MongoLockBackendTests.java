@@ -309,6 +309,19 @@ class MongoLockBackendTests {
 		assertThat(output).containsOnlyOnce(LockCollection.CREATE_INDEX);
 	}
 
+	@ParameterizedTest
+	@ValueSource(ints = { 1, 2 })
+	void indexThatAnOutageHasPreventedIsTriedOnceMore(int failures, CapturedOutput output) {
+		for (int call = 0; call < 3; call++) {
+			if (call < failures) {
+				failNext("createIndexes", 11601);
+			}
+			release(Entries.granted(this.backend, attempt()));
+		}
+		assertThat(documents(this.database).listIndexes()).hasSize((failures == 1) ? 2 : 1);
+		assertThat(output.getOut().contains(LockCollection.CREATE_INDEX)).isEqualTo(failures == 2);
+	}
+
 	@Test
 	void interruptedThreadReleasesItsLock() {
 		LockEntry entry = Entries.granted(this.backend, attempt());
