@@ -218,7 +218,7 @@ class ArchitectureTests {
 			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
 			"ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
-			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#cancel",
+			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#leaveQuietly",
 			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
 			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
 			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",

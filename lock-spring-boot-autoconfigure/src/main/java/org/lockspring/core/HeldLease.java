@@ -77,6 +77,8 @@ final class HeldLease
 	/** Whether a call has given up its minHold, so that it can be repeated at once. */
 	private volatile boolean withdrawn;
 
+	private volatile boolean missedTransaction;
+
 	private final TokenUse tokenUse;
 
 	/** Set by the thread whose transaction is the critical section. */
@@ -199,6 +201,26 @@ final class HeldLease
 	@Override
 	public boolean isTokenRead() {
 		return this.tokenUse.isRead();
+	}
+
+	@Override
+	public void missTransaction() {
+		this.missedTransaction = true;
+	}
+
+	@Override
+	public boolean hasMissedTransaction() {
+		return this.missedTransaction;
+	}
+
+	@Override
+	public String reminder() {
+		return this.loss.reminder();
+	}
+
+	/** Count the holds of a {@link LockRegistry}, each of which needs its unlock. */
+	void countUnlocks(int change) {
+		this.loss.countUnlocks(change);
 	}
 
 	@Override
@@ -403,6 +425,11 @@ final class HeldLease
 		this.loss.failed(failure);
 	}
 
+	/** Note whether a critical section has ended without a failure or a cancellation. */
+	void ended(boolean completed) {
+		this.tokenUse.ended(completed);
+	}
+
 	// Re-entry and release
 
 	/**
@@ -540,7 +567,9 @@ final class HeldLease
 	 */
 	private CompletableFuture<Void> releaseLock(boolean mayBlock) {
 		boolean used = this.uses.get() > 0;
-		if (used && mode() == LockMode.CORRECTNESS && !this.tokenUse.isUsed() && !this.loss.isLost()
+		// The user of a handle does not say whether its code has failed
+		boolean excused = this.handedOut && this.missedTransaction;
+		if (used && !excused && mode() == LockMode.CORRECTNESS && this.tokenUse.isUnused() && !this.loss.isLost()
 				&& this.engine.lines().remaining(this) > 0) {
 			report(LeaseEvent.TOKEN_UNUSED);
 			this.tokenUse.reportUnused(this.request);

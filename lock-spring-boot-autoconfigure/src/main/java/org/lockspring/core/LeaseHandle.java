@@ -68,6 +68,16 @@ record LeaseHandle(HeldLease lease, LockedSection section,
 	}
 
 	@Override
+	public void missTransaction() {
+		this.lease.missTransaction();
+	}
+
+	@Override
+	public String reminder() {
+		return this.lease.reminder();
+	}
+
+	@Override
 	public boolean isValid() {
 		return !this.section.isLeft() && this.lease.isValid();
 	}
@@ -139,7 +149,7 @@ record LeaseHandle(HeldLease lease, LockedSection section,
 	@Override
 	public void close() {
 		this.binding.close();
-		this.section.cancel();
+		this.section.close();
 	}
 
 }

@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
@@ -60,6 +61,8 @@ final class LeaseLoss {
 	/** What the log says about the renewals since the last one with a response. */
 	private volatile String renewal = "";
 
+	private final AtomicInteger unlocksDue = new AtomicInteger();
+
 	/**
 	 * Create an instance for a valid lease.
 	 * @param lease is the first to learn of the loss
@@ -101,6 +104,16 @@ final class LeaseLoss {
 
 	void renewed(@Nullable Throwable failure) {
 		this.renewal = (failure != null) ? ". Its last renewal has failed: " + LockLines.cause(failure) : "";
+	}
+
+	void countUnlocks(int change) {
+		this.unlocksDue.addAndGet(change);
+	}
+
+	/** A lost lock that is never unlocked stays on its thread. */
+	String reminder() {
+		return (this.unlocksDue.get() > 0) ? ". unlock() is still due on the thread that has locked it: call it in a "
+				+ "finally block whenever lock() or tryLock() has succeeded, even if CurrentLock.isHeld is false" : "";
 	}
 
 	/** Note the failure of a critical section. */
@@ -176,7 +189,7 @@ final class LeaseLoss {
 	}
 
 	private void publish(LockLostException lost) {
-		this.engine.lossLog().lost(lost.getMessage() + this.renewal);
+		this.engine.lossLog().lost(lost.getMessage() + this.renewal + reminder());
 		try {
 			this.engine.losses()
 				.accept(new LockLostEvent(this.request.key(), this.name, this.request.mode(), this.token,

@@ -30,6 +30,10 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * again acquires it anew in {@link LockMode#EFFICIENCY}, and throws
  * {@link org.lockspring.LockLostException} in {@link LockMode#CORRECTNESS}, where the
  * work of the first hold may be outdated.
+ * <p>
+ * Always call {@code unlock()} after a successful {@code lock()} or {@code tryLock()},
+ * even if the lock was lost. Until then, the lost lock stays on its thread, and in
+ * {@code CORRECTNESS} every transaction of that thread is rolled back.
  *
  * @since 0.1.0
  */
@@ -196,7 +200,7 @@ public class LockRegistry implements AopInfrastructureBean {
 			Optional<LockLease> lease = this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime));
 			lease.ifPresent((acquired) -> this.registry.holds.get()
 				.computeIfAbsent(Side.of(this.request), (key) -> new ArrayList<>(1))
-				.add(new Hold(acquired, CurrentLock.bind(acquired))));
+				.add(Hold.begin(acquired)));
 			return lease.isPresent();
 		}
 
@@ -242,9 +246,21 @@ public class LockRegistry implements AopInfrastructureBean {
 	 */
 	private record Hold(LockLease lease, CurrentLock.Scope scope) {
 
+		static Hold begin(LockLease lease) {
+			countUnlocks(lease, 1);
+			return new Hold(lease, CurrentLock.bind(lease));
+		}
+
 		void end() {
+			countUnlocks(this.lease, -1);
 			this.scope.close();
 			this.lease.release();
+		}
+
+		private static void countUnlocks(LockLease lease, int change) {
+			if (lease instanceof LeaseHandle handle) {
+				handle.lease().countUnlocks(change);
+			}
 		}
 
 	}

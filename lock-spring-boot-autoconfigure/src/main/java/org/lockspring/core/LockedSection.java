@@ -148,6 +148,10 @@ final class LockedSection {
 	 * of its sender, was refused
 	 */
 	void leave(@Nullable Throwable failure) {
+		leave(failure, failure == null);
+	}
+
+	private void leave(@Nullable Throwable failure, boolean completed) {
 		if (this.left.getAndSet(true)) {
 			return;
 		}
@@ -157,6 +161,7 @@ final class LockedSection {
 			if (failure != null) {
 				held.failed(failure);
 			}
+			held.ended(completed);
 			LockLostException lost = held.leaveSection();
 			if (outcome != null) {
 				outcome = explain(held, outcome, this.commitsBefore[i]);
@@ -236,8 +241,17 @@ final class LockedSection {
 
 	/** Leave the locks if nobody waits for the result of the critical section. */
 	void cancel() {
+		leaveQuietly(false);
+	}
+
+	/** Leave the locks for a caller that expects no exception. */
+	void close() {
+		leaveQuietly(true);
+	}
+
+	private void leaveQuietly(boolean completed) {
 		try {
-			leave(null);
+			leave(null, completed);
 		}
 		catch (LockOutcomeUnknownException ex) {
 			logger.warn(ex.getMessage());

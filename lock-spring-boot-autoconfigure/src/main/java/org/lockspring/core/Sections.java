@@ -129,7 +129,8 @@ final class Sections {
 		}
 		if (!held.isValid()) {
 			if (held.mode() == LockMode.CORRECTNESS) {
-				throw new LockLostException("Lock " + request.description() + " cannot be re-entered: it was lost");
+				throw new LockLostException(
+						"Lock " + request.description() + " cannot be re-entered: it was lost" + held.reminder());
 			}
 			return null;
 		}

@@ -30,6 +30,8 @@ final class TokenUse {
 
 	private volatile boolean fenced;
 
+	private volatile boolean cutShort;
+
 	TokenUse(Reporter reporter, List<? extends LeaseParticipant> participants) {
 		this.reporter = reporter;
 		this.participants = participants;
@@ -55,8 +57,17 @@ final class TokenUse {
 		return this.read;
 	}
 
-	boolean isUsed() {
-		return this.uses.get() > 0;
+	/**
+	 * Note how a call has ended. The last one counts, which is the outermost.
+	 * @param completed whether it ran to its end, and so has reached its transaction
+	 */
+	void ended(boolean completed) {
+		this.cutShort = !completed;
+	}
+
+	/** Return whether a call has completed, and nobody has used the token. */
+	boolean isUnused() {
+		return this.uses.get() == 0 && !this.cutShort;
 	}
 
 	void committed(boolean fenced) {

@@ -16,6 +16,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.internal.base.lease.WatchedLease;
 import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.transaction.TerminationState;
@@ -149,7 +150,8 @@ final class FencedLease implements TransactionSynchronization {
 	 * {@link TransactionException}: the transaction manager would not roll back, and then
 	 * return the connection in autocommit mode, which commits
 	 */
-	RuntimeException refuse(RuntimeException cause) {
+	RuntimeException refuse(RuntimeException failure) {
+		RuntimeException cause = withReminder(failure);
 		if (cause instanceof StaleFencingTokenException) {
 			this.lease.lose(cause);
 		}
@@ -162,6 +164,22 @@ final class FencedLease implements TransactionSynchronization {
 			this.lease.refuse(refusal);
 		}
 		return refusal;
+	}
+
+	/** The transaction may have nothing to do with a lock that was lost before. */
+	private RuntimeException withReminder(RuntimeException failure) {
+		if (!(failure instanceof StaleFencingTokenException stale) || reminder().isEmpty() || this.lease.isValid()
+				|| failure.getClass() != StaleFencingTokenException.class) {
+			return failure;
+		}
+		RuntimeException reminding = new StaleFencingTokenException(stale.getResource(), stale.getPresented(),
+				stale.getNewest(), "the lock was lost" + reminder());
+		reminding.addSuppressed(failure);
+		return reminding;
+	}
+
+	private String reminder() {
+		return (this.lease instanceof WatchedLease watched) ? watched.reminder() : "";
 	}
 
 	/**
@@ -184,7 +202,7 @@ final class FencedLease implements TransactionSynchronization {
 		}
 		if (!this.lease.isValid()) {
 			throw new LockLostException("Lock %s was lost or closed before the transaction committed; it is rolled back"
-				.formatted(LockRequest.describe(this.lease.key())));
+				.formatted(LockRequest.describe(this.lease.key())) + reminder());
 		}
 		// Spring reads this flag after the callbacks, but before it calls its listeners
 		boolean springReportsRollback = this.occasion == Occasion.INSIDE || isRollbackOnly();

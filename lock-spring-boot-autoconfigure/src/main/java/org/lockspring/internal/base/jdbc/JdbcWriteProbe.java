@@ -47,9 +47,20 @@ public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe 
 			if (!plain && !status.isRollbackOnly()) {
 				status.flush();
 			}
-			return before.isEmpty() ? query(holder, SqlText.HAS_NOT_WRITTEN).isEmpty()
+			boolean written = before.isEmpty() ? query(holder, SqlText.HAS_NOT_WRITTEN).isEmpty()
 					: !before.equals(query(holder, SqlText.WRITE_COUNTERS));
+			return written && !isLost(holder);
 		};
+	}
+
+	/** An outage says nothing about the application, and nothing commits after it. */
+	private static boolean isLost(ConnectionHolder holder) {
+		try {
+			return holder.getConnection().isClosed();
+		}
+		catch (SQLException | RuntimeException ex) {
+			return LostTransactions.isDisconnection(ex);
+		}
 	}
 
 	private static boolean isRouted(ConnectionHolder holder) {

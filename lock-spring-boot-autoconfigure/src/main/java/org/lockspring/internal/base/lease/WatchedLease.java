@@ -12,4 +12,18 @@ public interface WatchedLease {
 	/** Return whether the application has read the token, perhaps to fence by hand. */
 	boolean isTokenRead();
 
+	/** Note that a writing transaction could not begin, as in an outage. */
+	default void missTransaction() {
+	}
+
+	/** Return whether that has happened, so that a lack of writes is no mistake. */
+	default boolean hasMissedTransaction() {
+		return false;
+	}
+
+	/** Return what to append to the message of a loss; empty if nothing is left to do. */
+	default String reminder() {
+		return "";
+	}
+
 }
