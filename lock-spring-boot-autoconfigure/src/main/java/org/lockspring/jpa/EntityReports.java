@@ -8,6 +8,7 @@ import org.lockspring.internal.base.lease.CompletedCaller;
 import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.transaction.JoinedLocks;
 import org.lockspring.internal.base.transaction.TransactionState;
 
 /**
@@ -15,10 +16,11 @@ import org.lockspring.internal.base.transaction.TransactionState;
  *
  * @param key the key of the lock
  * @param mode its mode
+ * @param method the locked method; empty for the call of a template
  * @param reporter {@code null} if the lock only rejects duplicates
  *
  */
-record EntityReports(String key, LockMode mode, @Nullable Reporter reporter) {
+record EntityReports(String key, LockMode mode, String method, @Nullable Reporter reporter) {
 
 	/** Return the message for a call that cannot go on with an entity. */
 	String refusal(EntityEntry entry, String cause) {
@@ -26,6 +28,12 @@ record EntityReports(String key, LockMode mode, @Nullable Reporter reporter) {
 				+ "Retry the request, or read and change the entity only inside the locked method. "
 				+ "After a bulk statement of your own, clear the persistence context")
 			.formatted(LockRequest.describe(this.key), entry.getEntityName(), entry.getId(), cause);
+	}
+
+	void unreadable(Throwable failure) {
+		if (this.reporter != null) {
+			JoinedLocks.checkStreaming(failure, this.reporter, this.method, this.key);
+		}
 	}
 
 	void leftAlone(String entity, String reason) {

@@ -83,7 +83,7 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 	}
 
 	/** Return the failure of a read or a comparison, unless it has to end the call. */
-	private static Optional<Throwable> attempt(RowReader reader, Runnable step) {
+	private Optional<Throwable> attempt(RowReader reader, Runnable step) {
 		try {
 			step.run();
 			return Optional.empty();
@@ -93,6 +93,7 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 		}
 		catch (RuntimeException | LinkageError | AssertionError | StackOverflowError ex) {
 			reader.recover(ex);
+			this.reports.unreadable(ex);
 			logger.debug("An entity cannot be read back or compared", ex);
 			return Optional.of(ex);
 		}

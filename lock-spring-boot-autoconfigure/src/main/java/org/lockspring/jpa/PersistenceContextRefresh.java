@@ -28,6 +28,7 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.internal.base.gate.GateRequests;
 import org.lockspring.internal.base.keys.LeaseGroup;
+import org.lockspring.internal.base.lease.WatchedLease;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.work.EarlyRefresh;
 import org.lockspring.internal.base.work.PendingAdvice;
@@ -296,7 +297,8 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 	 */
 	@Override
 	public boolean keep(ManagedLease lease, Runnable release) {
-		if (this.accompanying.remove(lease)) {
+		if (this.accompanying.remove(lease)
+				|| (lease instanceof WatchedLease watched && watched.hasMissedTransaction())) {
 			return false;
 		}
 		Set<Object> changed = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -322,7 +324,9 @@ public final class PersistenceContextRefresh implements LeaseParticipant, Transa
 		// A method behind a gate does not expect its entities to be protected
 		boolean gate = lease instanceof ManagedLease managed
 				&& GATES.stream().anyMatch((requests) -> requests.contains(managed.request()));
-		return new ManagedEntities(session, new EntityReports(lease.key(), lease.mode(), gate ? null : this.reporter));
+		String method = (lease instanceof ManagedLease managed) ? managed.request().caller() : "";
+		return new ManagedEntities(session,
+				new EntityReports(lease.key(), lease.mode(), method, gate ? null : this.reporter));
 	}
 
 	private UnverifiedEntities watch(EventSource session) {

@@ -156,7 +156,7 @@ public final class DeferredRelease
 			return (others == null) ? null : new Users(others, present.release());
 		});
 		Optional.ofNullable(release.get()).ifPresent(Runnable::run);
-		completed.risks.ended().ifPresent(this.reporter::report);
+		completed.risks.ended(this.reporter);
 	}
 
 	private static List<TransactionLease> concat(List<TransactionLease> first, List<TransactionLease> second) {

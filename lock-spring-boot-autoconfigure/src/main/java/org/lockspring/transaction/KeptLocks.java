@@ -5,10 +5,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.transaction.JoinedLocks;
 import org.lockspring.internal.base.transaction.TransactionCallbacks;
-import org.lockspring.internal.base.transaction.TransactionReports;
 
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -53,20 +52,21 @@ final class KeptLocks {
 		this.stale = this.stale && advice.mayKeepSnapshot(execution);
 	}
 
-	/** A transaction that commits nothing loses no update. */
+	/**
+	 * Only a commit shows whether a stale read is possible, and the one WARN must not
+	 * lack that risk.
+	 */
 	synchronized void rollingBack() {
-		this.stale = false;
+		this.first = this.stale ? null : this.first;
 	}
 
-	/** Return the report, once. */
-	synchronized Optional<Report> ended() {
-		Optional<ManagedLease> lease = Optional.ofNullable(this.first);
+	/** Report the transaction, once. */
+	synchronized void ended(Reporter reporter) {
+		ManagedLease kept = this.first;
 		this.first = null;
-		return lease
-			.map((kept) -> new Report(Risk.LOCK_INSIDE_TRANSACTION, false, TransactionReports.subject(this.transaction),
-					problem(), remedy(kept))
-				.named(this.transaction)
-				.underLock(kept.key()));
+		if (kept != null) {
+			JoinedLocks.report(reporter, this.transaction, this.stale, kept.key(), problem(), remedy(kept));
+		}
 	}
 
 	private String problem() {

@@ -40,6 +40,7 @@ import org.lockspring.internal.base.lease.WatchedLease;
 import org.lockspring.internal.base.report.AlreadyLogged;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.transaction.ClaimWait;
+import org.lockspring.internal.base.transaction.JoinedLocks;
 import org.lockspring.internal.base.transaction.TerminationState;
 import org.lockspring.internal.base.transaction.TransactionState;
 import org.lockspring.internal.base.transaction.WriteProbe;
@@ -199,6 +200,10 @@ public final class TransactionFence
 		}
 		catch (InvalidLockDefinitionException ex) {
 			throw this.advice.explain(ex, lease);
+		}
+		catch (RuntimeException ex) {
+			JoinedLocks.checkStreaming(ex, this.reporter, lease.request().caller(), lease.key());
+			throw ex;
 		}
 	}
 
@@ -363,6 +368,13 @@ public final class TransactionFence
 
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
+		if (beginFailure != null && !transaction.isReadOnly()) {
+			for (LockLease lease : CurrentLock.leases()) {
+				if (lease instanceof WatchedLease watched) {
+					watched.missTransaction();
+				}
+			}
+		}
 		if (beginFailure != null || !(transaction instanceof TransactionStatus status)
 				|| !transaction.isNewTransaction()) {
 			return;

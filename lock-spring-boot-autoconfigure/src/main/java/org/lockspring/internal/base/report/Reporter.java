@@ -117,16 +117,33 @@ public final class Reporter {
 	 * @param fail whether to throw an exception instead of logging
 	 */
 	public void report(Report report, boolean fail) {
+		report(report, fail, identity(report));
+	}
+
+	private void report(Report report, boolean fail, List<Object> identity) {
 		if (isIntended(report.risk(), report.names())) {
 			return;
 		}
-		boolean first = this.target.get().remember(report);
+		boolean first = this.target.get().remember(identity, report);
 		if (fail) {
 			throw report.failure(report.choices());
 		}
 		if (first) {
 			logger.warn(report.message()
 					+ ((report.certain() && !isFailing()) ? ". (With lock.on-mistake=fail, this is an error.)" : ""));
+		}
+	}
+
+	/**
+	 * Report a suspected mistake whose consequences differ between calls. Only the first
+	 * report of a case is a WARN. A later one that says more replaces it in the endpoint.
+	 * @param which tells the cases of a risk apart, and contains no argument of a call
+	 */
+	public void reportOnce(Report report, Object which) {
+		List<Object> identity = List.of(report.risk(), which);
+		report(report, false, identity);
+		if (this.target.get().extend(identity, report)) {
+			logger.info(report.message());
 		}
 	}
 
@@ -158,13 +175,19 @@ public final class Reporter {
 		}
 	}
 
-	private synchronized boolean remember(Report report) {
+	private synchronized boolean remember(List<Object> identity, Report report) {
 		if (this.counts.getOrDefault(report.risk(), 0) >= MAX_PER_RISK
-				|| this.found.putIfAbsent(identity(report), report) != null) {
+				|| this.found.putIfAbsent(identity, report) != null) {
 			return false;
 		}
 		this.counts.merge(report.risk(), 1, Integer::sum);
 		return true;
+	}
+
+	private synchronized boolean extend(List<Object> identity, Report report) {
+		Report known = this.found.get(identity);
+		return known != null && known.problem().length() < report.problem().length()
+				&& this.found.replace(identity, known, report);
 	}
 
 	private synchronized boolean knows(Report report) {
