@@ -22,11 +22,11 @@ import org.springframework.core.annotation.AliasFor;
  * public void withdraw(long id, long amount) { ... }
  * </pre>
  *
- * The lock is renewed while the method runs, and released after its transaction has
- * ended. By default, a call that finds the lock busy throws
- * {@link org.lockspring.LockNotAcquiredException} at once. A holder that pauses for
- * longer than the {@link #ttl} loses its lock but keeps running, so choose the
- * {@link #mode} {@code CORRECTNESS} to protect data.
+ * The lock is renewed while the method runs, for up to {@code lock.renewal.max-hold}, an
+ * hour by default. It is released after the method's transaction has ended. By default, a
+ * call that finds the lock busy throws {@link org.lockspring.LockNotAcquiredException} at
+ * once. A holder that pauses for longer than the {@link #ttl} loses its lock but keeps
+ * running, so choose the {@link #mode} {@code CORRECTNESS} to protect data.
  * <p>
  * A call on {@code this} bypasses the Spring bean and therefore the lock, unless
  * {@code lock.annotation.mode=aspectj}. A warning at startup names such calls. A lock
@@ -74,8 +74,10 @@ public @interface DistributedLock {
 	 * {@code #root.target}, {@code #root.targetClass} and {@code #root.args}. They can
 	 * call beans, as in {@code @tenants.current()}. Arguments and results are never
 	 * evaluated. A collection or an array results in one lock for each element, and the
-	 * method needs all of them. A null or blank key, or a value without a stable text
-	 * form, causes a {@link org.lockspring.LockKeyException}.
+	 * method needs all of them. Nested ones are flattened, as in
+	 * <code>{#ids.!['product:' + #this], 'user:' + #user}</code>. A call without any key,
+	 * a null or blank key, or a value without a stable text form, causes a
+	 * {@link org.lockspring.LockKeyException}.
 	 * <p>
 	 * Plain text that names a parameter (<code>order:{id}</code>) is reported as a
 	 * mistake, unless it is in single quotes. So is a part that is empty in a call,
@@ -119,8 +121,9 @@ public @interface DistributedLock {
 	String minHold() default "";
 
 	/**
-	 * Whether to renew the lock while the method runs. Otherwise, it expires after the
-	 * ttl.
+	 * Whether to renew the lock while the method runs, for up to
+	 * {@code lock.renewal.max-hold}, an hour by default. Without renewal, it expires
+	 * after the ttl.
 	 * @return whether to renew, by default {@code true}
 	 */
 	boolean autoRenew() default true;

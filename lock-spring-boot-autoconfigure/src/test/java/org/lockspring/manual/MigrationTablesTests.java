@@ -88,7 +88,8 @@ class MigrationTablesTests {
 			a thread ends without = #lockOfAnEndedThreadIsStillRenewed
 			`getLock(name)` = redisson.RedissonDeploymentTests#everyEntryPointHoldsTheRLock
 			`tryLock(waitTime = core.LeaseLifeTests#withoutRenewalTheLossIsNoticedByTheDeadlineAlone
-			`lockWatchdogTimeout` = core.LeaseLifeTests#renewalEndsAtTheLongestHold
+			the same without = composition.LostUnlockTests#minHoldReplacesALeaseThatIsNeverUnlocked
+			`lockWatchdogTimeout` = core.LongJobTests#lockEndsAfterAnHourUnlessTheLimitIsRaised
 			`lockAsync` = redisson.RedissonDeploymentTests#everyEntryPointHoldsTheRLock
 			`getFencedLock = LockBackendContract#tokensRiseWithEveryAcquisition
 			`getMultiLock = annotation.DistributedLockTests#allLocksOrNone
@@ -96,6 +97,7 @@ class MigrationTablesTests {
 			`getReadWriteLock = SharedLockContract#readersHoldTheLockTogetherAndNeverBesideAWriter
 			`getFairLock = core.LockQueueTests#waitersAreServedInTheOrderTheyCameAndOnlyTheirFirstAsksTheStore
 			`RedissonRedLock` = autoconfigure.RedlockConfigurationTests#servesTheModesThatNameIt
+			`if (lock.isHeldByCurrentThread()) = composition.LostUnlockTests#recipeOfTheGuideLeavesNothingBehind
 			`isHeldByCurrentThread()` = #stateOfALockCanBeRead
 			`isLocked()` = #stateOfALockCanBeRead
 			`forceUnlock()` = autoconfigure.LockActuatorTests#operatorReleasesALockByItsExactOwner
