@@ -3,13 +3,13 @@ package org.lockspring.shedlock;
 import java.time.Duration;
 import java.util.Optional;
 
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.core.LockOperations;
 import org.lockspring.internal.adapter.LockAdapter;
@@ -46,7 +46,7 @@ record RollingLockProvider(ShedLockProvider current,
 		Optional<SimpleLock> other = Optional.empty();
 		try {
 			other = this.former.lock(configuration);
-			return other.map((formerLock) -> new TwoLocks(configuration, lock, formerLock));
+			return other.map((formerLock) -> new TwoLocks(configuration, lock.mode(), lock, formerLock));
 		}
 		finally {
 			if (other.isEmpty()) {
@@ -55,14 +55,14 @@ record RollingLockProvider(ShedLockProvider current,
 		}
 	}
 
-	private static final class TwoLocks extends AbstractSimpleLock {
+	private static final class TwoLocks extends FencedLock {
 
-		private final SimpleLock current;
+		private volatile SimpleLock current;
 
-		private final SimpleLock former;
+		private volatile SimpleLock former;
 
-		TwoLocks(LockConfiguration configuration, SimpleLock current, SimpleLock former) {
-			super(configuration);
+		TwoLocks(LockConfiguration configuration, LockMode mode, SimpleLock current, SimpleLock former) {
+			super(configuration, mode);
 			this.current = current;
 			this.former = former;
 		}
@@ -84,7 +84,13 @@ record RollingLockProvider(ShedLockProvider current,
 			Optional<SimpleLock> other = this.former.extend(atMost, atLeast);
 			Optional<SimpleLock> lock = this.current.extend(atMost, atLeast);
 			if (lock.isPresent() && other.isPresent()) {
-				return Optional.of(new TwoLocks(extended, lock.get(), other.get()));
+				return Optional.of(new TwoLocks(extended, mode(), lock.get(), other.get()));
+			}
+			if (staysOpen()) {
+				this.current = lock.orElse(this.current);
+				this.former = other.orElse(() -> {
+				});
+				throw new LockLostException("One of the two locks could not be extended");
 			}
 			lock.ifPresent(SimpleLock::unlock);
 			other.ifPresent(SimpleLock::unlock);

@@ -3,7 +3,6 @@ package org.lockspring.shedlock;
 import java.time.Duration;
 import java.util.Optional;
 
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -26,7 +25,9 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * <p>
  * A lock is not renewed. It ends after {@code lockAtMostFor}, also if the process ends
  * before. While a method runs, {@link org.lockspring.CurrentLock} returns its lease, and
- * its transactions are fenced in {@link LockMode#CORRECTNESS}.
+ * its transactions are fenced in {@link LockMode#CORRECTNESS}. That also holds after
+ * {@code LockExtender} or a {@code KeepAliveLockProvider} has failed to extend the lock.
+ * If a direct call of {@code SimpleLock.extend} returns no lock, the lease is closed.
  *
  * @since 0.1.0
  */
@@ -97,12 +98,12 @@ public class ShedLockProvider implements ExtensibleLockProvider, LockAdapter, Ao
 		return new RollingLockProvider(this, former);
 	}
 
-	static final class LeaseLock extends AbstractSimpleLock {
+	static final class LeaseLock extends FencedLock {
 
 		private final LockLease lease;
 
 		LeaseLock(LockConfiguration configuration, LockLease lease) {
-			super(configuration);
+			super(configuration, lease.mode());
 			this.lease = lease;
 		}
 
@@ -132,7 +133,9 @@ public class ShedLockProvider implements ExtensibleLockProvider, LockAdapter, Ao
 				return Optional.of(new LeaseLock(extended, this.lease));
 			}
 			catch (LockLostException ex) {
-				// ShedLock does not unlock a lock that it could not extend
+				if (staysOpen()) {
+					throw ex;
+				}
 				this.lease.close();
 				return Optional.empty();
 			}
