@@ -49,6 +49,10 @@ public class LockRegistry implements AopInfrastructureBean {
 	@SuppressWarnings("ThreadLocalUsage")
 	private final ThreadLocal<Map<Side, List<Hold>>> holds = ThreadLocal.withInitial(HashMap::new);
 
+	/** How many unlocks a thread may still call for holds that were given up. */
+	@SuppressWarnings("ThreadLocalUsage")
+	private final ThreadLocal<Map<Side, Integer>> givenUp = ThreadLocal.withInitial(HashMap::new);
+
 	/**
 	 * Create a registry.
 	 * @param operations takes the locks
@@ -129,6 +133,30 @@ public class LockRegistry implements AopInfrastructureBean {
 		return own;
 	}
 
+	/**
+	 * End the lost holds of a thread that has found their lock busy. Spring Integration's
+	 * leader never unlocks them, so its next lease would outlast its last unlock, and be
+	 * renewed for ever.
+	 */
+	private void giveUp(Side side) {
+		List<Hold> own = this.holds.get().getOrDefault(side, List.of());
+		if (!own.isEmpty()
+				&& own.stream().allMatch((hold) -> hold.lease.mode() == LockMode.EFFICIENCY && !hold.lease.isValid())) {
+			this.holds.get().remove(side);
+			this.givenUp.get().merge(side, own.size(), Integer::sum);
+			own.forEach(Hold::end);
+		}
+	}
+
+	/** Return whether an unlock belongs to a hold that was given up. */
+	private boolean settles(Side side) {
+		if (this.holds.get().containsKey(side) || !this.givenUp.get().containsKey(side)) {
+			return false;
+		}
+		this.givenUp.get().computeIfPresent(side, (key, count) -> (count > 1) ? count - 1 : null);
+		return true;
+	}
+
 	private record LockPair(Lock readLock, Lock writeLock) implements ReadWriteLock {
 	}
 
@@ -201,11 +229,17 @@ public class LockRegistry implements AopInfrastructureBean {
 			lease.ifPresent((acquired) -> this.registry.holds.get()
 				.computeIfAbsent(Side.of(this.request), (key) -> new ArrayList<>(1))
 				.add(Hold.begin(acquired)));
+			if (lease.isEmpty() && LockRequest.NO_MAX_HOLD.equals(this.request.maxHold())) {
+				this.registry.giveUp(Side.of(this.request));
+			}
 			return lease.isPresent();
 		}
 
 		@Override
 		public void unlock() {
+			if (this.registry.settles(Side.of(this.request))) {
+				return;
+			}
 			List<Hold> own = this.registry.holds(this.request);
 			// Holds of a lost lease end first: the others have acquired the lock again
 			Hold ended = own.remove(own.get(0).lease.isValid() ? own.size() - 1 : 0);
