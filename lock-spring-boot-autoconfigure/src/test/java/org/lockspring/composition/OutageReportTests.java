@@ -133,7 +133,7 @@ class OutageReportTests {
 			context.getBean(TransactionFence.class).register(manager);
 			Wallets wallets = context.getBean(Wallets.class);
 
-			assertThatException().isThrownBy(() -> wallets.inTransaction(() -> new TransactionTemplate(manager)
+			assertThatException().isThrownBy(() -> wallets.withoutTransaction(() -> new TransactionTemplate(manager)
 				.executeWithoutResult((status) -> new JdbcTemplate(other).execute((Connection connection) -> {
 					connection.unwrap(JdbcConnection.class).getSession().close();
 					return null;

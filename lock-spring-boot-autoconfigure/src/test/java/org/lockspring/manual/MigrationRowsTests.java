@@ -2,6 +2,7 @@ package org.lockspring.manual;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -17,6 +18,7 @@ import net.javacrumbs.shedlock.core.LockAssert;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockExtender;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
@@ -121,26 +124,83 @@ class MigrationRowsTests {
 	}
 
 	/** ShedLock's own providers also fail when the executor unlocks such a lock. */
-	@ParameterizedTest
-	@EnumSource
-	void lockExtenderReportsTheLoss(LockMode mode) {
+	@Test
+	void lockExtenderReportsTheLoss() {
 		// That failure would replace one of an assertion inside the job
 		AtomicReference<Throwable> failure = new AtomicReference<>();
-		assertThatIllegalStateException().isThrownBy(() -> runJob(new ShedLockProvider(this.locks, mode), () -> {
-			this.faults.lose(KEY);
-			failure.set(catchThrowable(() -> LockExtender.extendActiveLock(LongTtl.VALUE, Duration.ZERO)));
-		})).withMessageContaining("already been unlocked or extended");
+		assertThatIllegalStateException()
+			.isThrownBy(() -> runJob(new ShedLockProvider(this.locks, LockMode.EFFICIENCY), () -> {
+				this.faults.lose(KEY);
+				failure.set(catchThrowable(() -> LockExtender.extendActiveLock(LongTtl.VALUE, Duration.ZERO)));
+			}))
+			.withMessageContaining("already been unlocked or extended");
 		assertThat(failure.get()).isInstanceOf(LockExtender.LockCanNotBeExtendedException.class);
 	}
 
 	@ParameterizedTest
-	@EnumSource
-	void keepAliveThatFindsTheLossOnItsTimerLeavesNothingOnTheThreadOfTheJob(LockMode mode) {
+	@ValueSource(booleans = { false, true })
+	void jobStaysFencedIfLockExtenderFails(boolean rolling) {
+		ShedLockProvider provider = new ShedLockProvider(this.locks, LockMode.CORRECTNESS);
+		FormerLock former = new FormerLock(true, new AtomicInteger());
+		runJob(rolling ? provider.alongside((job) -> Optional.of(former)) : provider, () -> {
+			this.faults.lose(KEY);
+			assertThatExceptionOfType(LockExtender.LockCanNotBeExtendedException.class)
+				.isThrownBy(() -> LockExtender.extendActiveLock(LongTtl.VALUE, Duration.ZERO));
+			assertThat(commits()).isFalse();
+		});
+		assertThat(former.unlocks()).hasValue(rolling ? 1 : 0);
+	}
+
+	@Test
+	void jobKeepsItsLeaseIfOnlyTheFormerLockIsLost() {
+		FormerLock former = new FormerLock(false, new AtomicInteger());
+		runJob(new ShedLockProvider(this.locks, LockMode.CORRECTNESS).alongside((job) -> Optional.of(former)), () -> {
+			assertThatExceptionOfType(LockExtender.LockCanNotBeExtendedException.class)
+				.isThrownBy(() -> LockExtender.extendActiveLock(LongTtl.VALUE, Duration.ZERO));
+			assertThat(CurrentLock.isHeld(KEY)).isTrue();
+		});
+		assertThat(former.unlocks()).hasValue(0);
+	}
+
+	@Test
+	void jobStaysFencedIfKeepAliveFindsTheLoss() {
 		CompletableFuture<Runnable> extension = new CompletableFuture<>();
-		assertThatIllegalStateException().isThrownBy(() -> runJob(keepAlive(mode, extension), () -> {
+		runJob(keepAlive(LockMode.CORRECTNESS, extension), () -> {
+			this.faults.lose(KEY);
+			CompletableFuture.runAsync(extension.join()).join();
+			assertThat(commits()).isFalse();
+		});
+	}
+
+	@Test
+	void keepAliveThatFindsTheLossOnItsTimerLeavesNothingOnTheThreadOfTheJob() {
+		CompletableFuture<Runnable> extension = new CompletableFuture<>();
+		assertThatIllegalStateException().isThrownBy(() -> runJob(keepAlive(LockMode.EFFICIENCY, extension), () -> {
 			this.faults.lose(KEY);
 			CompletableFuture.runAsync(extension.join()).join();
 		})).withMessageContaining("already been unlocked or extended");
+	}
+
+	@Test
+	void directCallerOfAFailedExtensionNeedNotUnlock() {
+		SimpleLock lock = new ShedLockProvider(this.locks, LockMode.CORRECTNESS)
+			.lock(new LockConfiguration(Instant.now(), KEY, LongTtl.VALUE, Duration.ZERO))
+			.orElseThrow();
+		this.faults.lose(KEY);
+		assertThat(lock.extend(LongTtl.VALUE, Duration.ZERO)).isEmpty();
+	}
+
+	@Test
+	void holderThatFindsItsLostLockBusyMayStillUnlockEachHold() {
+		Lock lock = new IntegrationLockRegistry(this.locks, LockMode.EFFICIENCY, LongTtl.VALUE).obtain(KEY);
+		assertThat(lock.tryLock() && lock.tryLock()).isTrue();
+		this.faults.lose(KEY);
+		this.faults.makeBusy(KEY);
+		assertThat(lock.tryLock()).isFalse();
+		this.faults.reset();
+		lock.unlock();
+		lock.unlock();
+		assertThatExceptionOfType(IllegalMonitorStateException.class).isThrownBy(lock::unlock);
 	}
 
 	@Test
@@ -192,7 +252,7 @@ class MigrationRowsTests {
 	}
 
 	@ParameterizedTest
-	@EnumSource(names = "CORRECTNESS")
+	@EnumSource
 	void leaderThatWasElectedAgainFreesTheLockWhenItStops(LockMode mode) {
 		AtomicInteger elections = new AtomicInteger();
 		DefaultCandidate candidate = new DefaultCandidate("one", KEY) {
@@ -318,6 +378,20 @@ class MigrationRowsTests {
 			assertThat(failure).isInstanceOf(LockLostException.class);
 		}
 		return stored;
+	}
+
+	private record FormerLock(boolean extensible, AtomicInteger unlocks) implements SimpleLock {
+
+		@Override
+		public void unlock() {
+			this.unlocks.incrementAndGet();
+		}
+
+		@Override
+		public Optional<SimpleLock> extend(Duration lockAtMostFor, Duration lockAtLeastFor) {
+			return this.extensible ? Optional.of(this) : Optional.empty();
+		}
+
 	}
 
 	@ImportAutoConfiguration({ DataSourceAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class,

@@ -87,9 +87,11 @@ class MigrationTablesTests {
 			`unlock()` inside a transaction = #unlockWaitsForTheTransaction
 			a thread ends without = #lockOfAnEndedThreadIsStillRenewed
 			`getLock(name)` = redisson.RedissonDeploymentTests#everyEntryPointHoldsTheRLock
+			`lock()` = annotation.DistributedLockTests#noWaitTimeMeansOneAttempt
 			`tryLock(waitTime = core.LeaseLifeTests#withoutRenewalTheLossIsNoticedByTheDeadlineAlone
 			the same without = composition.LostUnlockTests#minHoldReplacesALeaseThatIsNeverUnlocked
 			`lockWatchdogTimeout` = core.LongJobTests#lockEndsAfterAnHourUnlessTheLimitIsRaised
+			`unlock()` after a loss = manual.MigrationRowsTests#lostLockNeedsItsUnlockAlthoughIsLockedIsFalse
 			`lockAsync` = redisson.RedissonDeploymentTests#everyEntryPointHoldsTheRLock
 			`getFencedLock = LockBackendContract#tokensRiseWithEveryAcquisition
 			`getMultiLock = annotation.DistributedLockTests#allLocksOrNone
