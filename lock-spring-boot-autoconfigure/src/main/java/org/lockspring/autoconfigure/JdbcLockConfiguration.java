@@ -6,6 +6,7 @@ import javax.sql.DataSource;
 
 import org.lockspring.backend.CallerContext;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.check.LockStartCheck;
 import org.lockspring.internal.check.RequiredTables;
 import org.lockspring.internal.pool.DerivedPools;
@@ -14,6 +15,7 @@ import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -54,11 +56,13 @@ class JdbcLockConfiguration implements AopInfrastructureBean {
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
 			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables,
-			ObjectProvider<CallerContext> contexts, DerivedPools copies) {
+			ObjectProvider<CallerContext> contexts, DerivedPools copies, BeanFactory beanFactory) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
 		LockPools derived = new LockPools(copies,
-				new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()), jdbc.timeout(), contexts);
+				new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()), jdbc.timeout(), contexts,
+				Reporter.of(beanFactory), properties.efficiency().backend() == LockBackendType.JDBC
+						|| properties.correctness().backend() == LockBackendType.JDBC);
 		return (marked != null)
 				? new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout())
 				: new JdbcLockBackend(dataSource.getObject(), tables, derived, jdbc.retention(), jdbc.timeout());

@@ -247,7 +247,8 @@ class TenantRenewalTests {
 	private static ApplicationContextRunner application(DataSource dataSource) {
 		return Wallets.application("jdbc")
 			.withBean(DataSource.class, () -> dataSource, (bean) -> bean.setPrimary(true))
-			.withPropertyValues("lock.efficiency.backend=jdbc", "lock.on-mistake=fail", "lock.jdbc.timeout=1m");
+			.withPropertyValues("lock.efficiency.backend=jdbc", "lock.on-mistake=fail", "lock.jdbc.timeout=1m",
+					"lock.intended.shared-pool=jdbc");
 	}
 
 	static class Marked {

@@ -24,12 +24,14 @@ import org.lockspring.internal.base.failure.ConnectionErrors;
 import org.lockspring.internal.base.jdbc.DruidConnections;
 import org.lockspring.internal.base.jdbc.OwnPool;
 
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.boot.jdbc.DataSourceUnwrapper;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.datasource.AbstractDataSource;
+import org.springframework.util.ClassUtils;
 
 /**
  * A small copy of the application's pool, which follows its database user. It keeps no
@@ -46,6 +48,9 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	/** Every connection to an unnamed H2 database opens a database of its own. */
 	private static final Pattern PRIVATE_DATABASE = Pattern.compile("jdbc:h2:mem:(;.*)?");
+
+	/** Spring Boot unwraps only to an interface. */
+	private static final String DRUID = "com.alibaba.druid.pool.DruidDataSourceMBean";
 
 	private final DataSource origin;
 
@@ -77,6 +82,20 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		}
 		return application instanceof HikariDataSource pool && pool.getClass() == HikariDataSource.class
 				&& !PRIVATE_DATABASE.matcher(String.valueOf(pool.getJdbcUrl())).matches();
+	}
+
+	/** Return whether a wrapper has a pool that could be copied without it. */
+	static boolean isHiddenBy(DataSource wrapper) {
+		// A proxy can be a subclass of the pool, and would unwrap to itself
+		if (AopProxyUtils.getSingletonTarget(wrapper) instanceof DataSource target) {
+			return isHiddenBy(target);
+		}
+		ClassLoader loader = DerivedPool.class.getClassLoader();
+		Object pool = DataSourceUnwrapper.unwrap(wrapper, HikariConfigMXBean.class, HikariDataSource.class);
+		if (pool == null && ClassUtils.isPresent(DRUID, loader)) {
+			pool = DataSourceUnwrapper.unwrap(wrapper, ClassUtils.resolveClassName(DRUID, loader));
+		}
+		return pool instanceof DataSource found && canCopy(found);
 	}
 
 	static void resume(DataSource application) {
