@@ -23,7 +23,9 @@ import org.springframework.boot.jdbc.init.PlatformPlaceholderDatabaseDriverResol
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.datasource.init.ScriptStatementFailedException;
+import org.springframework.jdbc.datasource.init.UncategorizedScriptException;
 import org.springframework.util.StringUtils;
 import org.springframework.util.function.ThrowingSupplier;
 
@@ -84,7 +86,12 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 		}
 		String table = table(properties);
 		if (table == null) {
-			return resolver.resolveAll(dataSource, properties.getSchema());
+			try {
+				return resolver.resolveAll(dataSource, properties.getSchema());
+			}
+			catch (IllegalStateException ex) {
+				throw explained(ex);
+			}
 		}
 		try (Connection connection = dataSource.getConnection()) {
 			DatabaseMetaData database = connection.getMetaData();
@@ -97,8 +104,34 @@ class LockTableInitializer extends DataSourceScriptDatabaseInitializer implement
 			return List.of();
 		}
 		catch (SQLException ex) {
-			throw new IllegalStateException("The tables of the locks cannot be created: " + ex.getMessage(), ex);
+			throw unreachable(ex);
 		}
+	}
+
+	/** With a platform or a script of the user, the first connection is opened here. */
+	@Override
+	public boolean initializeDatabase() {
+		try {
+			return super.initializeDatabase();
+		}
+		catch (UncategorizedScriptException ex) {
+			throw explained(ex);
+		}
+	}
+
+	private static RuntimeException explained(RuntimeException failure) {
+		for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+			if (cause instanceof CannotGetJdbcConnectionException && cause.getCause() instanceof SQLException reason) {
+				return unreachable(reason);
+			}
+		}
+		return failure;
+	}
+
+	private static IllegalStateException unreachable(SQLException ex) {
+		return new IllegalStateException("The tables of the locks cannot be created: " + ex.getMessage()
+				+ " (To start without the database, as in a training run, set lock.tables.initialize=never, and remove "
+				+ "any 'initialize-schema' of the locks, which overrides it.)", ex);
 	}
 
 	/**
