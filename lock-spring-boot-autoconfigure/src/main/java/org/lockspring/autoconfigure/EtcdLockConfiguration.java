@@ -19,11 +19,9 @@ import org.lockspring.etcd.EtcdLockBackend;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
@@ -109,10 +107,10 @@ class EtcdLockConfiguration implements AopInfrastructureBean {
 
 	}
 
-	static class OnEndpoints extends OnPropertyListCondition {
+	static class OnEndpoints extends OnListCondition {
 
 		OnEndpoints() {
-			super("lock.etcd.endpoints", () -> ConditionMessage.forCondition("etcd endpoints"));
+			super("lock.etcd.endpoints");
 		}
 
 	}

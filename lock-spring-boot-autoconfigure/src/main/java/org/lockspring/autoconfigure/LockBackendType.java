@@ -2,6 +2,7 @@ package org.lockspring.autoconfigure;
 
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 import org.lockspring.InvalidLockDefinitionException;
@@ -82,10 +83,14 @@ public enum LockBackendType {
 	/** Return whether the property of a mode that this backend can serve names it. */
 	boolean isNamedIn(Environment environment) {
 		Binder binder = Binder.get(environment);
+		return isNamedBy((property) -> ConditionInput.BACKEND.read(binder, property));
+	}
+
+	/** As {@link #isNamedIn}, given the name of the backend for each property. */
+	boolean isNamedBy(UnaryOperator<String> backends) {
 		return Arrays.stream(LockMode.values())
 			.filter((mode) -> this != TRANSACTION || mode == LockMode.CORRECTNESS)
-			.map((mode) -> binder.bind(property(mode), LockBackendType.class))
-			.anyMatch((named) -> named.isBound() && named.get() == this);
+			.anyMatch((mode) -> backends.apply(property(mode)).equals(backendName()));
 	}
 
 	String backendName() {

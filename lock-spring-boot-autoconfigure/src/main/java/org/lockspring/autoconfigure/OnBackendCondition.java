@@ -13,7 +13,7 @@ final class OnBackendCondition extends SpringBootCondition {
 	public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
 		MergedAnnotation<ConditionalOnBackend> annotation = metadata.getAnnotations().get(ConditionalOnBackend.class);
 		LockBackendType type = annotation.getEnum("value", LockBackendType.class);
-		boolean named = type.isNamedIn(context.getEnvironment());
+		boolean named = ConditionInputs.names(context, type);
 		return new ConditionOutcome(named == annotation.getBoolean("named"),
 				(named ? "a" : "no") + " property names the backend '" + type.backendName() + "'");
 	}

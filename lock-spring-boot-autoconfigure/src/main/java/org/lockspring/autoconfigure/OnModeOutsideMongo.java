@@ -4,7 +4,6 @@ import org.lockspring.LockMode;
 
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
@@ -16,13 +15,12 @@ final class OnModeOutsideMongo extends SpringBootCondition {
 
 	@Override
 	public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-		Binder binder = Binder.get(context.getEnvironment());
 		for (LockMode mode : LockMode.values()) {
-			if (!binder.bind(LockBackendType.property(mode), LockBackendType.class).isBound()) {
+			if (!ConditionInputs.isSet(context, LockBackendType.property(mode), ConditionInput.BACKEND)) {
 				return ConditionOutcome.match("no property names the backend for " + mode);
 			}
 		}
-		return new ConditionOutcome(!LockBackendType.MONGODB.isNamedIn(context.getEnvironment()),
+		return new ConditionOutcome(!ConditionInputs.names(context, LockBackendType.MONGODB),
 				"properties name the backends of both modes");
 	}
 

@@ -5,8 +5,6 @@ import java.util.List;
 
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
-import org.springframework.boot.context.properties.bind.BindResult;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -16,16 +14,17 @@ final class OnSwitchCondition extends SpringBootCondition {
 
 	@Override
 	public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-		Binder binder = Binder.get(context.getEnvironment());
 		List<String> found = new ArrayList<>();
 		for (MergedAnnotation<ConditionalOnSwitch> annotation : metadata.getAnnotations()
 			.stream(ConditionalOnSwitch.class)
 			.toList()) {
+			boolean wanted = annotation.getBoolean("havingValue");
+			ConditionInput input = (wanted == annotation.getBoolean("matchIfMissing")) ? ConditionInput.ON_BY_DEFAULT
+					: ConditionInput.OFF_BY_DEFAULT;
 			for (String name : annotation.getStringArray("name")) {
-				BindResult<Boolean> value = binder.bind(name, Boolean.class);
-				String state = name + " is " + (value.isBound() ? value.get() : "not set");
-				if (!(value.isBound() ? value.get().equals(annotation.getBoolean("havingValue"))
-						: annotation.getBoolean("matchIfMissing"))) {
+				String value = ConditionInputs.read(context, name, input);
+				String state = name + " is " + value;
+				if (input.isOn(value) != wanted) {
 					return ConditionOutcome.noMatch(state);
 				}
 				found.add(state);

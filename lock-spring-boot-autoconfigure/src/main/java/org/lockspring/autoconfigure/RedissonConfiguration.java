@@ -1,7 +1,5 @@
 package org.lockspring.autoconfigure;
 
-import java.util.List;
-
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
@@ -17,8 +15,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
@@ -44,10 +40,7 @@ class RedissonConfiguration implements AopInfrastructureBean {
 
 		@Override
 		public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-			boolean set = !Binder.get(context.getEnvironment())
-				.bind(NAMES, Bindable.listOf(String.class))
-				.orElseGet(List::of)
-				.isEmpty();
+			boolean set = ConditionInputs.isSet(context, NAMES, ConditionInput.NON_EMPTY_LIST);
 			return new ConditionOutcome(set, NAMES + (set ? " is set" : " is empty"));
 		}
 

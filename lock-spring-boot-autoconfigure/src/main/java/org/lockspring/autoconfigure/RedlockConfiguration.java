@@ -13,10 +13,8 @@ import org.lockspring.redis.RedlockSettings;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
@@ -69,10 +67,10 @@ class RedlockConfiguration implements AopInfrastructureBean {
 		return options.build();
 	}
 
-	static class OnNodes extends OnPropertyListCondition {
+	static class OnNodes extends OnListCondition {
 
 		OnNodes() {
-			super("lock.redlock.nodes", () -> ConditionMessage.forCondition("Redlock servers"));
+			super("lock.redlock.nodes");
 		}
 
 	}

@@ -4,11 +4,9 @@ import org.lockspring.internal.check.HttpClientCheck;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
 import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -45,10 +43,10 @@ class TokenSendingConfiguration implements AopInfrastructureBean {
 
 	}
 
-	static class OnHosts extends OnPropertyListCondition {
+	static class OnHosts extends OnListCondition {
 
 		OnHosts() {
-			super(HttpClientCheck.HOSTS, () -> ConditionMessage.forCondition("Receivers of fencing tokens"));
+			super(HttpClientCheck.HOSTS);
 		}
 
 	}
