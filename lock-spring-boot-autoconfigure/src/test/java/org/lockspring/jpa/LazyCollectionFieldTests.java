@@ -38,7 +38,8 @@ class LazyCollectionFieldTests {
 				assertThat(found.describe()).isEqualTo("1 [new]");
 				session.createNativeMutationQuery("INSERT INTO enhanced_tags (enhanced_id, tags) VALUES (1, 'sale')")
 					.executeUpdate();
-				new ManagedEntities((EventSource) session, new EntityReports("a", LockMode.EFFICIENCY, new Reporter()))
+				new ManagedEntities((EventSource) session,
+						new EntityReports("a", LockMode.EFFICIENCY, "", new Reporter()))
 					.refresh();
 				assertThat(found.describe()).isEqualTo("1 [new, sale]");
 			});
