@@ -32,11 +32,12 @@ class TokenSendingConfiguration implements AopInfrastructureBean {
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass({ RestClient.class, ClientHttpRequestFactoryBuilder.class })
 	@ConditionalOnBean(RestClient.Builder.class)
-	@Conditional(OnHosts.class)
+	@ConditionalOnMissingBean(ClientHttpRequestFactoryBuilder.class)
 	static class MissingBuilder implements AopInfrastructureBean {
 
+		// Last, so that other ahead-of-time builds do not depend on the hosts
 		@Bean
-		@ConditionalOnMissingBean
+		@Conditional(OnHosts.class)
 		ClientHttpRequestFactoryBuilder<?> distributedLockRequestFactoryBuilder() {
 			return ClientHttpRequestFactoryBuilder.detect();
 		}

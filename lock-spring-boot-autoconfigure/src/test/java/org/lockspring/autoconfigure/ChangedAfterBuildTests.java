@@ -31,7 +31,10 @@ import org.springframework.aot.generate.FileSystemGeneratedFiles;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.OnPropertyListCondition;
+import org.springframework.boot.http.client.autoconfigure.HttpClientAutoConfiguration;
+import org.springframework.boot.http.client.autoconfigure.imperative.ImperativeHttpClientAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.restclient.autoconfigure.RestClientAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -123,6 +126,11 @@ class ChangedAfterBuildTests {
 	}
 
 	@Test
+	void receiversOfTokensCanBeNamedAtRunTime() {
+		assertThat(plain.run("lock.fencing.http.hosts=billing")).isEmpty();
+	}
+
+	@Test
 	void changeCanBeDeclaredAsIntended() {
 		assertThat(plain.run("lock.fencing.heal=true", "lock.intended.changed-after-build=lock.fencing.heal"))
 			.isEmpty();
@@ -201,7 +209,9 @@ class ChangedAfterBuildTests {
 	}
 
 	@ImportAutoConfiguration({ DataSourceAutoConfiguration.class, LocalLockAutoConfiguration.class,
-			LockAutoConfiguration.class, LockFencingAutoConfiguration.class })
+			LockAutoConfiguration.class, LockFencingAutoConfiguration.class, LockHttpAutoConfiguration.class,
+			ImperativeHttpClientAutoConfiguration.class, HttpClientAutoConfiguration.class,
+			RestClientAutoConfiguration.class })
 	static class Application {
 
 	}
