@@ -193,7 +193,8 @@ class MigrationRowsTests {
 	@Test
 	void holderThatFindsItsLostLockBusyMayStillUnlockEachHold() {
 		Lock lock = new IntegrationLockRegistry(this.locks, LockMode.EFFICIENCY, LongTtl.VALUE).obtain(KEY);
-		assertThat(lock.tryLock() && lock.tryLock()).isTrue();
+		assertThat(lock.tryLock()).isTrue();
+		assertThat(lock.tryLock()).isTrue();
 		this.faults.lose(KEY);
 		this.faults.makeBusy(KEY);
 		assertThat(lock.tryLock()).isFalse();
