@@ -39,9 +39,11 @@ final class KeyLists {
 		List<Object> elements = new ArrayList<>();
 		collect(list, elements, Collections.newSetFromMap(new IdentityHashMap<>(4)));
 		if (elements.isEmpty()) {
-			throw new LockKeyException(("it has no elements. If the list may be empty, add a key that is always there, "
-					+ "such as that of the user: \"{%s, 'user:' + #userId}\"")
-				.formatted(source.get()));
+			throw new LockKeyException(
+					("it has no elements. If an empty list is valid, add a key that is always there, "
+							+ "as in \"{%s, 'user:' + #userId}\", with an id among the method's arguments in place of #userId. "
+							+ "Otherwise, reject it before the call")
+						.formatted(source.get()));
 		}
 		return elements;
 	}
