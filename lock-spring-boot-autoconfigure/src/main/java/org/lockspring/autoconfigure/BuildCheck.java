@@ -93,7 +93,7 @@ final class BuildCheck implements BeanFactoryInitializer<ListableBeanFactory>, A
 		}
 	}
 
-	/** What a condition has read during the build. */
+	/** The value that a condition has read during the build. */
 	record Built(String property, ConditionInput input, String value) {
 	}
 

@@ -108,7 +108,7 @@ final class LockCollection {
 	/**
 	 * Check the collection, and create it with its TTL index.
 	 * @param mayRepeat whether the caller would try again after a passing failure
-	 * @return whether it need not try again
+	 * @return whether the preparation is finished
 	 */
 	boolean prepare(boolean mayRepeat) {
 		List<Document> indexes = this.documents.listIndexes().into(new ArrayList<>());

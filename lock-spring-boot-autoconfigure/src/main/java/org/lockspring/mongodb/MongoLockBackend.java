@@ -73,7 +73,7 @@ public final class MongoLockBackend implements LockBackend, BeanFactoryAware, Ao
 	/** The prepared databases, by name. A factory may have one for each tenant. */
 	private final Map<String, Deployment> prepared = new ConcurrentHashMap<>();
 
-	/** Those whose index an outage has prevented. A second failure is reported. */
+	/** The databases in which an outage has prevented the index once. */
 	private final Set<String> interrupted = ConcurrentHashMap.newKeySet();
 
 	/** The thread that withdraws an attempt may have no tenant. */

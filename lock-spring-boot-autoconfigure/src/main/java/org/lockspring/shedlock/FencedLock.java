@@ -18,7 +18,7 @@ import org.lockspring.LockMode;
  */
 abstract class FencedLock extends AbstractSimpleLock {
 
-	/** The callers that unlock even after a failed extension, which others must not. */
+	/** Only these callers are known to unlock after a failed extension. */
 	private static final Set<Class<?>> UNLOCKING = Set.of(LockExtender.class, KeepAliveLockProvider.class);
 
 	private final LockMode mode;

@@ -257,7 +257,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 		return new LockKeyException("Lock key \"%s\" of %s %s".formatted(this.text, this.method, problem), cause);
 	}
 
-	/** Refuses nested lists, on which the stored keys of submissions depend. */
+	/** The stored keys of submissions depend on this refusing nested lists. */
 	static List<String> keys(@Nullable Object value) {
 		if (ObjectUtils.isArray(value)) {
 			return keys(Arrays.asList(ObjectUtils.toObjectArray(value)));

@@ -16,7 +16,7 @@ public interface WatchedLease {
 	default void missTransaction() {
 	}
 
-	/** Return whether that has happened, so that a lack of writes is no mistake. */
+	/** Return whether a transaction could not begin, which excuses missing writes. */
 	default boolean hasMissedTransaction() {
 		return false;
 	}

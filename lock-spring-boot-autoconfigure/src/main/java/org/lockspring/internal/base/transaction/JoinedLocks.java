@@ -36,7 +36,7 @@ public final class JoinedLocks {
 
 	/**
 	 * Report the thread's transaction if a statement of a lock has failed because its
-	 * connection is streaming. Its end may be hours away.
+	 * connection is streaming. The transaction may go on for hours.
 	 * @param method the locked method; empty for the call of a template
 	 */
 	public static void checkStreaming(Throwable failure, Reporter reporter, String method, String key) {
