@@ -269,7 +269,10 @@ abstract class ListenerContract {
 	void listenersWithoutLocksBehaveAsWithoutTheStarter() throws Throwable {
 		long seed = Repetitions.seed(81);
 		Map<String, Object> without = runUnlocked("without", seed);
-		assertThat(runUnlocked("with", seed)).as("seed " + seed).containsExactlyEntriesOf(without);
+		Map<String, Object> with = runUnlocked("with", seed);
+		// One fact at a time, because two whole maps bury the difference
+		assertThat(with.keySet()).as("seed " + seed).containsExactlyElementsOf(without.keySet());
+		without.forEach((fact, value) -> assertThat(with.get(fact)).as("%s, seed %d", fact, seed).isEqualTo(value));
 	}
 
 	private Map<String, Object> runUnlocked(String side, long seed) throws Throwable {
