@@ -137,9 +137,12 @@ class RabbitListenerTests extends ListenerContract {
 		return UnlockedRabbit.class;
 	}
 
+	/** A container's stop can return before its channel has given its messages back. */
 	@Override
 	long position(String queue) {
-		return this.rabbit.execute((channel) -> channel.messageCount(queue));
+		return await().pollDelay(Duration.ZERO)
+			.until(() -> this.server.depth(queue), (depth) -> depth.unacknowledged() == 0)
+			.ready();
 	}
 
 	@Override
@@ -162,9 +165,12 @@ class RabbitListenerTests extends ListenerContract {
 		ids.forEach((id) -> this.rabbit.convertAndSend(queue, id));
 	}
 
-	/** Only a channel that closes shows the messages that it has not acknowledged. */
 	@Override
-	boolean hasAcknowledgedAll(String queue) {
+	boolean hasAcknowledgedAll(String queue) throws IOException {
+		if (this.server.depth(queue).total() > 0) {
+			return false;
+		}
+		// A listener can still run after it has settled its message. A stop waits for it
 		List<AbstractMessageListenerContainer> containers = this.instances.stream()
 			.<Object>flatMap((instance) -> instance.getBean(RabbitListenerEndpointRegistry.class)
 				.getListenerContainers()
@@ -172,11 +178,9 @@ class RabbitListenerTests extends ListenerContract {
 			.map(AbstractMessageListenerContainer.class::cast)
 			.filter((container) -> container.getQueueNames()[0].equals(queue))
 			.toList();
-
 		containers.forEach(AbstractMessageListenerContainer::stop);
-		long left = this.rabbit.execute((channel) -> channel.messageCount(queue));
 		containers.forEach(AbstractMessageListenerContainer::start);
-		return left == 0;
+		return true;
 	}
 
 	@Override
@@ -188,6 +192,21 @@ class RabbitListenerTests extends ListenerContract {
 		return Stream.generate(() -> (String) this.rabbit.receiveAndConvert(queue))
 			.takeWhile(Objects::nonNull)
 			.toList();
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "classic", "quorum" })
+	void deliveredMessageCountsUntilItIsAcknowledged(String type) throws Exception {
+		String queue = "unsettled-" + type;
+		new RabbitAdmin(this.connections)
+			.declareQueue(QueueBuilder.durable(queue).withArgument("x-queue-type", type).build());
+		send(queue, List.of("text"));
+		try (Channel channel = this.connections.createConnection().createChannel(false)) {
+			long tag = channel.basicGet(queue, false).getEnvelope().getDeliveryTag();
+			assertThat(hasAcknowledgedAll(queue)).isFalse();
+			channel.basicAck(tag, false);
+			await().until(() -> hasAcknowledgedAll(queue));
+		}
 	}
 
 	@Test
