@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
@@ -57,6 +58,22 @@ public interface LockOperations {
 	 */
 	<T extends @Nullable Object, E extends Throwable> T execute(LockRequest request, LockCallback<T, E> callback)
 			throws E;
+
+	/**
+	 * Run an action that has no result under a lock. This method calls
+	 * {@link #execute(LockRequest, LockCallback)}, and throws the same exceptions. For an
+	 * action that throws a checked exception, use that method and return {@code null}.
+	 * @param request the request for the lock
+	 * @param action the action, which receives the lease
+	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
+	 * @since 0.1.0
+	 */
+	default void executeWithoutResult(LockRequest request, Consumer<LockLease> action) {
+		this.<@Nullable Void, RuntimeException>execute(request, (lease) -> {
+			action.accept(lease);
+			return null;
+		});
+	}
 
 	/**
 	 * Run a callback under a lock, unless the lock is busy.
@@ -259,6 +276,23 @@ public interface LockOperations {
 	default <T extends @Nullable Object, E extends Throwable> T execute(String key, LockCallback<T, E> callback)
 			throws E {
 		return execute(LockRequest.of(key), callback);
+	}
+
+	/**
+	 * Run an action that has no result under a lock in EFFICIENCY. This method calls
+	 * {@link #execute(String, LockCallback)}, and throws the same exceptions.
+	 * @param key the key of the lock
+	 * @param action the action, which receives the lease
+	 * @throws LockKeyException if the key is blank
+	 * @throws LockNotAcquiredException if the lock is busy
+	 * @since 0.1.0
+	 * @see #executeWithoutResult(LockRequest, Consumer)
+	 */
+	default void executeWithoutResult(String key, Consumer<LockLease> action) {
+		this.<@Nullable Void, RuntimeException>execute(key, (lease) -> {
+			action.accept(lease);
+			return null;
+		});
 	}
 
 	/**

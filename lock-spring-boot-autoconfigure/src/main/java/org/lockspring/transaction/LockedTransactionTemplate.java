@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -100,6 +101,20 @@ public final class LockedTransactionTemplate {
 	 */
 	public <T extends @Nullable Object> T execute(LockRequest request, TransactionCallback<T> callback) {
 		return executeAll(List.of(request), callback);
+	}
+
+	/**
+	 * Run a transaction that has no result. This method calls {@link #execute}, and
+	 * throws the same exceptions.
+	 * @param request as for {@link #execute}
+	 * @param action the action, which finds its lease with {@link CurrentLock}
+	 * @since 0.1.0
+	 */
+	public void executeWithoutResult(LockRequest request, Consumer<TransactionStatus> action) {
+		this.<@Nullable Void>execute(request, (status) -> {
+			action.accept(status);
+			return null;
+		});
 	}
 
 	/**
