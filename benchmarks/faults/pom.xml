@@ -85,6 +85,11 @@
 			<artifactId>embedded-postgres</artifactId>
 		</dependency>
 		<dependency>
+			<groupId>io.zonky.test.postgres</groupId>
+			<artifactId>embedded-postgres-binaries-${postgres.platform}</artifactId>
+			<scope>runtime</scope>
+		</dependency>
+		<dependency>
 			<groupId>com.github.codemonstur</groupId>
 			<artifactId>embedded-redis</artifactId>
 		</dependency>
