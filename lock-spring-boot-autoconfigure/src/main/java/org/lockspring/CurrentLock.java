@@ -16,7 +16,10 @@ import org.lockspring.fencing.FencingToken;
  * leases on every thread that runs it.
  * <p>
  * A method that relies on its lock can call {@link #lease(String)} to check that it was
- * called through the proxy: the call throws an exception if the lock is not held.
+ * called through the proxy: the call throws an exception if no lease of that key is bound
+ * to the thread. A lease that was lost stays bound, so use {@link #isHeld} to check that
+ * the lock is still held. A method that runs without its lock because of
+ * {@code lock.efficiency.on-unavailable=run} has no lease here.
  *
  * @since 0.1.0
  */
@@ -29,7 +32,7 @@ public final class CurrentLock {
 
 	/**
 	 * Return the innermost lease.
-	 * @return the lease that was acquired last
+	 * @return the lease that was bound to this thread last, even if it was lost
 	 * @throws IllegalStateException if no lock is held here
 	 */
 	public static LockLease lease() {
@@ -45,7 +48,7 @@ public final class CurrentLock {
 	/**
 	 * Return the lease of one key.
 	 * @param key the key, as it was requested
-	 * @return the innermost lease of that key
+	 * @return the innermost lease of that key, even if it was lost
 	 * @throws IllegalStateException if that lock is not held here
 	 */
 	public static LockLease lease(String key) {
@@ -126,6 +129,8 @@ public final class CurrentLock {
 	 * @param <T> the type of the result
 	 * @param <E> the type of the callback's exception
 	 * @return the result of the callback
+	 * @throws LockLostException as {@link #attach}
+	 * @throws org.lockspring.fencing.StaleFencingTokenException as {@link #attach}
 	 * @throws LockOutcomeUnknownException if a write is refused after an earlier one has
 	 * been committed
 	 * @throws E if the callback throws it
@@ -160,11 +165,13 @@ public final class CurrentLock {
 
 	/**
 	 * Work under a lease on this thread until the scope is closed. If a transaction is
-	 * open, it claims the fencing token now, and the lock is kept until it ends.
+	 * open on this thread, the lock is not released before the commit or rollback of that
+	 * transaction. The transaction also claims the fencing token of a CORRECTNESS lease
+	 * now, unless the transaction is read-only.
 	 * @param lease the lease
 	 * @return the scope, which any thread may close
-	 * @throws LockLostException if a transaction is open, and a CORRECTNESS lease has
-	 * ended
+	 * @throws LockLostException if a read-write transaction is open, and a CORRECTNESS
+	 * lease has ended
 	 * @throws org.lockspring.fencing.StaleFencingTokenException if a guard refuses the
 	 * claim
 	 */

@@ -3,11 +3,19 @@ package org.lockspring;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock was lost before the critical section could commit, so another holder may have
- * run at the same time. The transaction was rolled back, and the call can be repeated.
- * The library throws this exception on a commit in {@link LockMode#CORRECTNESS}, on
- * re-entry, and on an extension of the lease. If no fenced transaction protects the
- * critical section, it throws {@link LockOutcomeUnknownException} instead.
+ * The lock was lost before the critical section ended, so another holder may have run at
+ * the same time.
+ * <p>
+ * In {@link LockMode#CORRECTNESS}, the library throws this exception when a transaction
+ * is about to commit. That transaction is rolled back, and the call can be repeated. The
+ * library also throws it when the holder enters the lost lock again, or sends its fencing
+ * token to another service. The caller of the critical section receives a
+ * {@link LockOutcomeUnknownException} instead if a part of the work has already been
+ * committed, or if the section returns and was not one fenced transaction.
+ * <p>
+ * In both modes, an attempt to extend a lost lease throws this exception. In
+ * {@link LockMode#EFFICIENCY}, the loss itself rolls nothing back, and a critical section
+ * that returns normally causes no exception.
  *
  * @since 0.1.0
  */

@@ -3,7 +3,13 @@ package org.lockspring;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another holder had the lock for the whole wait time. The critical section did not run.
+ * Another holder had the lock for the whole wait time, or the waiting thread was
+ * interrupted. The critical section did not run. After an interrupt, the cause is an
+ * {@link InterruptedException}.
+ * <p>
+ * {@code @RejectDuplicates} throws this exception for a double submission.
+ * {@code NamedLocks} also throws it for an attempt to extend a lock that the name does
+ * not hold, or to release the lock of another holder.
  *
  * @since 0.1.0
  */

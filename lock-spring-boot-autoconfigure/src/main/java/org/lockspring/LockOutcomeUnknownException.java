@@ -2,15 +2,18 @@ package org.lockspring;
 
 /**
  * A lock for {@link LockMode#CORRECTNESS} was lost while its critical section ran, and
- * the section was not one fenced transaction.
+ * the section was not one fenced transaction. A single fenced transaction can end with
+ * this exception too, if the lock was lost and the database connection was ended during
+ * the commit.
  * <p>
- * Unlike after a {@link LockLostException}, something may have taken effect: an earlier
- * transaction of the section, writes without a transaction or in one that no guard
- * watches, and calls to other systems. Another holder may have run at the same time.
- * Check the data before you repeat the call.
+ * Unlike after a {@link LockLostException}, something may have taken effect: that commit,
+ * an earlier transaction of the section, writes without a transaction or in one that no
+ * guard watches, and calls to other systems. Another holder may have run at the same
+ * time. Check the data before you repeat the call.
  * <p>
- * As a suppressed exception, it marks a busy lock or an outage that follows a commit of
- * the critical section.
+ * As a suppressed exception, this exception marks a lock failure that must not be
+ * retried, such as a busy lock or an outage, because the failure follows a commit of the
+ * critical section or comes from an after-commit callback.
  *
  * @since 0.1.0
  */

@@ -6,6 +6,10 @@ import org.jspecify.annotations.Nullable;
  * The store or the database did not answer, or it refused the request, so it is not known
  * who holds the lock. If an acquisition fails in this way, the critical section does not
  * run.
+ * <p>
+ * The library also throws this exception if the application is shutting down, if a guard
+ * cannot take the claim of a fencing token, and if a reactive transaction is refused a
+ * lock because of its old snapshot.
  *
  * @since 0.1.0
  */
@@ -27,8 +31,11 @@ public class LockUnavailableException extends LockException {
 
 	/**
 	 * Return whether the same call can succeed later without a change of the
-	 * configuration. The library retries such a call within the wait time.
-	 * @return {@code false}, for example, if the user lacks rights or a table is missing
+	 * configuration. Within the wait time, the library itself repeats an acquisition that
+	 * has failed at the store in this way. The library does not acquire the lock again
+	 * after a failed claim of the fencing token.
+	 * @return {@code false}, for example, if the user lacks rights, a table is missing,
+	 * or the application is shutting down
 	 */
 	public boolean isRetryable() {
 		return this.retryable;

@@ -1,8 +1,13 @@
 package org.lockspring;
 
 /**
- * The work is done once, or once in each period, and it has been done. The method did not
- * run, and a later call for the same key and period will not run it either.
+ * The work is done once, or once in each period, and no further run is due. The method
+ * did not run, and a later call for the same key and period will not run it either.
+ * <p>
+ * Usually, an earlier run has committed the work. With {@code repeatFailed = false}, that
+ * run may also have failed or crashed, and with {@code fromNextTick}, the job may still
+ * be waiting for its first tick. The outcome of {@link #getRun()} tells these cases
+ * apart.
  * <p>
  * This is about the work of {@link #getRun()}. If the exception
  * {@linkplain #isFromInnerCall() stems from an inner call}, the work that the caller
@@ -50,9 +55,10 @@ public class WorkAlreadyDoneException extends LockException {
 	}
 
 	/**
-	 * Return the run that has done the work.
-	 * @return when it was done, and by which instance. The outcome is {@code MISSED} if
-	 * the work is not due in this period, as before the first tick of a new job
+	 * Return the run that has kept the method from running.
+	 * @return the run, with its time and its instance. With {@code repeatFailed = false},
+	 * the outcome can be {@code FAILED} or {@code STARTED}. The outcome is {@code MISSED}
+	 * if the work is not due in this period, as before the first tick of a new job
 	 */
 	public LockRun getRun() {
 		return this.run;

@@ -16,13 +16,19 @@ import org.springframework.core.annotation.AliasFor;
  * <p>
  * The instances elect a leader for each name.
  * {@link org.lockspring.leader.LeaderElection} describes what the leader can rely on. An
- * election has the ttl {@code lock.ttl}. To choose another one, declare a
- * {@code LeaderElection} bean for the name.
+ * election has the ttl {@code lock.ttl}, 30 seconds by default. To choose another ttl,
+ * declare a {@code LeaderElection} bean for the name.
  * <p>
- * At startup, a call waits until the first election is decided, at most for
- * {@code lock.leader.first-election-timeout}. If all methods of an election are
- * {@code @Scheduled}, an instance that schedules none of them stands only during a call
- * and for five seconds after it.
+ * At startup, a call waits until the first election is decided. The wait ends at the
+ * latest {@code lock.leader.first-election-timeout} (10 seconds by default) after the
+ * start of the election. A call during the creation of the beans, for example from
+ * {@code @PostConstruct}, is too early: it fails with an {@link IllegalStateException},
+ * or is skipped if the election is a declared bean.
+ * <p>
+ * If all methods of an election are {@code @Scheduled}, an instance that schedules none
+ * of them is a candidate only during a call and for five seconds afterwards. That
+ * instance is a permanent candidate if it has a listener for the election, injects the
+ * election, or sets {@code lock.leader.participation=always}.
  * <p>
  * The method must do its work before it returns. Several threads of the leader can run it
  * at the same time: add {@link DistributedLock} to prevent that. As with that annotation,
@@ -49,7 +55,10 @@ public @interface LeaderOnly {
 	/**
 	 * The consequence of two leaders at once. In {@link LockMode#CORRECTNESS}, the leader
 	 * has a fencing token, and the database refuses the transactions of an earlier one.
-	 * The strictest mode among all methods with the same name applies.
+	 * The strictest mode among all methods with the same name applies. If the application
+	 * declares a {@code LeaderElection} bean for the name, the mode of that bean applies
+	 * instead, and a method that asks for a stricter mode stops the application at
+	 * startup.
 	 * @return the mode, by default EFFICIENCY
 	 */
 	@AliasFor(annotation = DistributedLock.class, attribute = "mode")

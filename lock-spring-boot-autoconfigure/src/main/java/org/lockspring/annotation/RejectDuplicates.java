@@ -14,12 +14,17 @@ import org.springframework.core.annotation.AliasFor;
 
 /**
  * Rejects a double submission to a handler method of Spring MVC or WebFlux. If a user
- * sends the same request again while the first one runs, or {@linkplain #within soon
- * after} it, the method does not run: the call fails with a
- * {@link org.lockspring.LockNotAcquiredException}, which is answered with status 409.
+ * sends the same request again while the first one runs, or
+ * {@linkplain #within soon after} it, the method does not run: the call fails with a
+ * {@link org.lockspring.LockNotAcquiredException}, which is answered with status 409,
+ * unless the application handles the exception itself or sets
+ * {@code lock.problem-details.enabled=false}.
+ * <p>
  * After a failure, the user can send the request again at once. A failure is an
  * exception, a response with an error status, a binding error, or a result that a
- * {@link SubmissionFailurePredicate} names.
+ * {@link SubmissionFailurePredicate} names. A
+ * {@link org.lockspring.LockOutcomeUnknownException} counts as a success, because the
+ * call may have committed.
  * <p>
  * Two requests are equal if all that the client has sent is, except for what is known to
  * change with each click, such as tracing headers. The store and the log only see SHA-256
@@ -33,8 +38,11 @@ import org.springframework.core.annotation.AliasFor;
  * It can be a meta-annotation, whose attributes are overridden with {@link AliasFor}.
  * <p>
  * This is a lock in {@link org.lockspring.LockMode#EFFICIENCY}, so a store that loses its
- * data lets a duplicate through. Work that must never be committed twice needs
- * {@link DistributedLock#once()}. Other locks of the method or its class still apply.
+ * data lets a duplicate through. While the store is unavailable, requests fail with a
+ * {@link org.lockspring.LockUnavailableException}, unless
+ * {@code lock.efficiency.on-unavailable=run} lets them run unchecked. Work that must
+ * never be committed twice needs {@link DistributedLock#once()}. Other locks of the
+ * method or its class still apply.
  *
  * @since 0.1.0
  */

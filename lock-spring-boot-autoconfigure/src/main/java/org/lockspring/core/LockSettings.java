@@ -7,14 +7,15 @@ import org.lockspring.LockRequest;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
- * The defaults for requests, and the rules for all leases.
+ * The defaults for requests, and the rules for all leases. The auto-configuration
+ * provides this record as a bean, with the values of the properties {@code lock.*}.
  *
  * @param namespace separates the keys of this application from those of others in the
- * same store; not empty, at most 100 characters
+ * same store; not blank, at most 100 characters
  * @param ttl the time to live of a request without one, 10 ms to 365 days
  * @param waitTime the wait time of a request without one, up to 24 h
  * @param maxHold how long a lease is renewed, counted from its acquisition, or from the
- * latest re-entry or extension
+ * latest re-entry or extension; at least the ttl
  * @param onLoss what happens to a critical section when its lock is lost
  * @param handOver how long this process may hand over a lock among its own threads
  * @param onUnavailable what happens to a critical section in EFFICIENCY if the store does
@@ -91,7 +92,7 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	}
 
 	/**
-	 * Create settings with renewal for an hour.
+	 * Create settings that renew a lease for an hour, or for the ttl if that is longer.
 	 * @param namespace the namespace of the keys
 	 * @param ttl the time to live of a request without one
 	 * @param waitTime the wait time of a request without one

@@ -26,11 +26,13 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 /**
  * Locks that belong to a name, such as the user who edits a document, and not to a call.
  * They outlive requests and processes, and any instance can extend and release them.
- * {@link LockOperations#findHolder} tells which name holds a key, and until when.
+ * {@link LockOperations#findHolder} tells which name holds a key, and until when. The
+ * auto-configuration provides this class as a bean.
  * <p>
  * A named lock is an entry in the store of {@link LockMode#EFFICIENCY}. It excludes other
- * names and every ordinary lock on its key in that store. It is never renewed
- * automatically, and has no fencing token: check a version when you save.
+ * names and every ordinary lock on its key in that store; of a lock with several permits,
+ * it occupies only the first permit. A named lock is never renewed automatically, and has
+ * no fencing token: check a version when you save.
  * <p>
  * The methods are thread-safe, and block until the store has answered. They throw:
  * <ul>
@@ -40,7 +42,10 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * <li>{@link LockUnavailableException} if the store did not answer. The request is safe
  * to repeat. It may have taken effect, or do so later: a late release can end the next
  * lock of the same name</li>
- * <li>{@link InvalidLockDefinitionException} if the store has no named locks</li>
+ * <li>{@link InvalidLockDefinitionException} if the store has no named locks, which exist
+ * on the backends {@code redis}, {@code jdbc}, {@code mongodb} and {@code memory}.
+ * {@code acquire} and {@code extend} also throw it for a key that
+ * {@code lock.redisson.names} lists</li>
  * </ul>
  *
  * @since 0.1.0
@@ -119,8 +124,11 @@ public class NamedLocks implements AopInfrastructureBean {
 	}
 
 	/**
-	 * Release the lock of a name. Inside an open transaction, the lock is released after
-	 * the commit, so that the next holder sees its writes, and kept after a rollback.
+	 * Release the lock of a name. If a transaction is open on this thread, the lock is
+	 * released after the commit, so that the next holder sees the transaction's writes,
+	 * and is kept after a rollback. If the store is unavailable after the commit, a
+	 * warning is logged, and the lock may stay until its ttl expires. A reactive
+	 * transaction does not delay the release.
 	 * @param key the key of the lock
 	 * @param name the holder
 	 * @return {@code false} if nobody held the lock

@@ -22,16 +22,23 @@ import reactor.core.publisher.Mono;
  * transaction, the lock is {@linkplain ReactiveParticipant kept} until the transaction
  * ends.
  * <p>
+ * If Reactor is on the class path, the auto-configuration provides this class as a bean.
+ * The backend {@code transaction} has no reactive locks: with that backend, a request in
+ * CORRECTNESS fails with an {@link org.lockspring.InvalidLockDefinitionException}.
+ * <p>
  * The Reactor context of the chain contains the lease, and {@link #currentLease()}
- * returns it. An inner chain that requests the same key uses the same lease.
+ * returns it. An inner chain that requests the same key uses the same lease, and so does
+ * a chain that is subscribed to inside a blocking critical section of that key.
  * {@link CurrentLock} has the lease only while the function that creates the chain runs.
  * If the chain begins blocking transactions on other threads, they are fenced only with
  * {@link CurrentLock#with}, or if Reactor propagates contexts
  * ({@code spring.reactor.context-propagation=auto}).
  * <p>
  * If the lease is lost in CORRECTNESS, the chain is cancelled and fails with
- * {@link org.lockspring.LockOutcomeUnknownException}. In EFFICIENCY, the chain continues,
- * and a warning is logged.
+ * {@link org.lockspring.LockOutcomeUnknownException}. If a fenced transaction of the
+ * chain notices the loss first, the chain can fail with the exception of that transaction
+ * instead, such as {@link org.lockspring.LockLostException}. In EFFICIENCY, the chain
+ * continues, and a warning is logged.
  *
  * @since 0.1.0
  */
@@ -92,7 +99,8 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	 * @param chain as {@link #execute}
 	 * @param <T> the type of the value
 	 * @return the chain under the lock; empty if the lock was busy for the whole wait
-	 * time
+	 * time, or if the chain itself is empty. Other failures, such as an unavailable
+	 * store, are signaled as by {@link #execute(LockRequest, Function)}
 	 */
 	public <T> Mono<T> tryExecute(LockRequest request, Function<LockLease, ? extends Mono<T>> chain) {
 		return tryExecuteMany(request, chain).singleOrEmpty();
@@ -104,7 +112,8 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	 * @param chain as {@link #executeMany}
 	 * @param <T> the type of the values
 	 * @return the chain under the lock; empty if the lock was busy for the whole wait
-	 * time
+	 * time, or if the chain itself is empty. Other failures, such as an unavailable
+	 * store, are signaled as by {@link #execute(LockRequest, Function)}
 	 */
 	public <T> Flux<T> tryExecuteMany(LockRequest request, Function<LockLease, ? extends Publisher<T>> chain) {
 		return Flux.defer(() -> {
@@ -118,8 +127,9 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	}
 
 	/**
-	 * Run a chain of at most one value under a lock in EFFICIENCY, with the durations of
-	 * the properties.
+	 * Run a chain of at most one value under a lock in EFFICIENCY. The lock has the ttl
+	 * {@code lock.ttl} (30 seconds by default) and the wait time {@code lock.wait-time}
+	 * (zero by default).
 	 * @param key the key of the lock
 	 * @param chain as {@link #execute(LockRequest, Function)}
 	 * @param <T> the type of the value
@@ -131,8 +141,9 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	}
 
 	/**
-	 * Run a chain of any number of values under a lock in EFFICIENCY, with the durations
-	 * of the properties.
+	 * Run a chain of any number of values under a lock in EFFICIENCY. The lock has the
+	 * ttl {@code lock.ttl} (30 seconds by default) and the wait time
+	 * {@code lock.wait-time} (zero by default).
 	 * @param key the key of the lock
 	 * @param chain as {@link #executeMany(LockRequest, Function)}
 	 * @param <T> the type of the values
@@ -159,7 +170,8 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 
 	/**
 	 * Return the innermost lease of the subscribing chain.
-	 * @return the lease; fails with {@link IllegalStateException} if the chain holds none
+	 * @return the lease; fails with {@link IllegalStateException} if neither the chain
+	 * nor the subscribing thread holds a lease
 	 */
 	public static Mono<LockLease> currentLease() {
 		return currentLease((lease) -> true, "No lock");
@@ -169,7 +181,7 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	 * Return the lease that the subscribing chain holds of one key.
 	 * @param key the key, as it was requested
 	 * @return the innermost lease of that key; fails with {@link IllegalStateException}
-	 * if the chain does not hold that key
+	 * if neither the chain nor the subscribing thread holds that key
 	 */
 	public static Mono<LockLease> currentLease(String key) {
 		return currentLease((lease) -> lease.key().equals(key), "No lock " + LockRequest.describe(key));

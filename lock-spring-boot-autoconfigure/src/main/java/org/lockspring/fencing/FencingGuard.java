@@ -9,6 +9,10 @@ import java.util.SortedMap;
  * write that it guards (in a database: of its transaction). A holder claims
  * <em>before</em> it reads the data that it will change. If it claimed only with the
  * final write, the guard would accept a lost update.
+ * <p>
+ * The library uses every bean of this type. A bean of your own implementation turns off
+ * the auto-configured guard of the {@code DataSource}. To keep that database fenced, also
+ * declare a {@link org.lockspring.jdbc.JdbcFencingGuard} bean.
  *
  * @since 0.1.0
  */
@@ -24,7 +28,8 @@ public interface FencingGuard {
 	 * @param token the token of the caller's lease
 	 * @throws StaleFencingTokenException if the guard has accepted a newer token, or an
 	 * equal one of another acquisition
-	 * @throws RuntimeException if the guard cannot check the token, and has not stored it
+	 * @throws RuntimeException if the guard cannot check the token. The claim then does
+	 * not count, although the token may have been stored if only the response was lost
 	 */
 	void claim(String resource, FencingToken token);
 

@@ -1,8 +1,14 @@
 package org.lockspring.fencing;
 
 /**
- * Thrown when a guard has accepted a newer token: the caller's lease has ended, and
- * another caller has acquired the lock. Nothing was written.
+ * Thrown when a guard refuses a fencing token. Usually, the guard has accepted a newer
+ * token: the caller's lease has ended, and another caller has acquired the lock. A guard
+ * also refuses a token that equals that of another acquisition, and a
+ * {@linkplain FencingTokenRegressionException token of a store that has lost its counter}.
+ * The refused write or transaction has changed nothing.
+ * <p>
+ * This class does not extend {@link org.lockspring.LockException}, so a handler for that
+ * type does not catch it.
  *
  * @since 0.1.0
  */
@@ -31,7 +37,8 @@ public class StaleFencingTokenException extends RuntimeException {
 
 	/**
 	 * Return the name of the resource.
-	 * @return the name that the caller claimed
+	 * @return the name that the caller claimed. For a lock, this is not the key but the
+	 * full name, which includes the namespace
 	 */
 	public String getResource() {
 		return this.resource;

@@ -19,6 +19,11 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
  * resequencers, {@code LockRequestHandlerAdvice}, {@code LockRegistryLeaderInitiator},
  * and others that accept a {@code LockRegistry}.
  * <p>
+ * If Spring Integration is on the class path and the application declares none of its
+ * registries, the auto-configuration provides this class as a bean. The locks of that
+ * bean are in {@link LockMode#EFFICIENCY}, and have the ttl {@code lock.ttl}, 30 seconds
+ * by default. For another mode or ttl, declare the bean yourself.
+ * <p>
  * A lock is renewed until {@code unlock()}, without the limit
  * {@code lock.renewal.max-hold}: a leader may hold it for months. If the process ends,
  * the lock ends with its ttl. If a thread ends without {@code unlock()}, the lock stays

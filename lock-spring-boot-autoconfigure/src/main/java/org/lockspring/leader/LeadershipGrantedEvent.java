@@ -8,11 +8,15 @@ import org.lockspring.fencing.FencingToken;
  * <p>
  * A listener may do the work of the leader itself. Its thread is interrupted when the
  * leadership ends, and it must then return, because it keeps the lock. If a listener
- * throws an exception before, this instance gives up the leadership, and a new election
- * begins.
+ * throws an exception while this instance still leads, the instance gives up the
+ * leadership, and a new election begins. The leadership continues if the election does
+ * not see the exception: if the listener is {@code @Async}, or if the event multicaster
+ * has an executor, or an error handler that swallows the exception.
  * <p>
- * With the auto-configuration, each listener has a thread of its own, and the next one
- * begins when it has returned or has run for a second. An {@code @Async} listener is not
+ * With the auto-configuration, each listener has a thread of its own, and the next
+ * listener begins when the previous one has returned or has run for a second. A listener
+ * that accepts all events, or that was added after startup, runs on the thread of the
+ * election instead, and delays the later listeners. An {@code @Async} listener is not
  * interrupted, unless it works in {@link LeaderElection#executeInterruptibly}.
  *
  * @param name the name of the election

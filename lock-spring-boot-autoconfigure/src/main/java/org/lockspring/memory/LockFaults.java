@@ -70,7 +70,8 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	 * permits, it holds the first one. The others have the keys {@code key#2},
 	 * {@code key#3}, and so on.
 	 * @param key the key of the lock, with its expressions evaluated
-	 * @throws IllegalStateException if the application holds the lock
+	 * @throws IllegalStateException if the application holds the lock, or still keeps the
+	 * lock for its {@code minHold}
 	 */
 	public void makeBusy(String key) {
 		LockRequest request = LockRequest.of(key);

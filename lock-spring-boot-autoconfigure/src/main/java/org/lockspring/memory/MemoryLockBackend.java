@@ -29,6 +29,11 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * All locks share one counter, so a lock that is not held uses no memory. The counter
  * starts at 1 in every process: a fencing guard whose database outlives the process
  * refuses the tokens of the next one, unless {@code lock.fencing.heal=true}.
+ * <p>
+ * The auto-configuration provides this class as a bean if {@code lock.efficiency.backend}
+ * or {@code lock.correctness.backend} is {@code memory}, and with
+ * {@code lock.enabled=false}. In the last case, the counter is raised without
+ * {@code lock.fencing.heal}.
  *
  * @since 0.1.0
  */

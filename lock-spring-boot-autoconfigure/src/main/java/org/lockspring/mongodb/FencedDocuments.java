@@ -82,7 +82,8 @@ public final class FencedDocuments {
 	 * @return whether the document exists
 	 * @throws StaleFencingTokenException if a later holder has claimed the document.
 	 * Nothing was written
-	 * @throws IllegalStateException if this holder has not claimed the document
+	 * @throws IllegalStateException if this holder has not claimed the document, if no
+	 * lock is held here, or if the innermost lock is held in EFFICIENCY
 	 */
 	public boolean update(Object id, UpdateDefinition update, Class<?> type) {
 		FencingToken token = CurrentLock.fencingToken();
@@ -98,7 +99,8 @@ public final class FencedDocuments {
 	 * @return whether the document existed
 	 * @throws StaleFencingTokenException if a later holder has claimed the document.
 	 * Nothing was deleted
-	 * @throws IllegalStateException if this holder has not claimed the document
+	 * @throws IllegalStateException if this holder has not claimed the document, if no
+	 * lock is held here, or if the innermost lock is held in EFFICIENCY
 	 */
 	public boolean delete(Object id, Class<?> type) {
 		FencingToken token = CurrentLock.fencingToken();

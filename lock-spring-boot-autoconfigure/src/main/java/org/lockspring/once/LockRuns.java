@@ -35,6 +35,10 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 /**
  * The runs of work that is done once, or once in each period. All instances with the same
  * namespace and database share them.
+ * <p>
+ * If the application has a {@code DataSource} and Spring JDBC, the auto-configuration
+ * provides this class as a bean. Applications use {@link #findLast} and {@link #list}.
+ * The database keeps periodic runs for {@code lock.once.retention}, 90 days by default.
  *
  * @since 0.1.0
  */
@@ -94,7 +98,9 @@ public final class LockRuns extends RunDatabase.Lookup<OnceJob> implements AutoC
 	/**
 	 * Return the last run for a key.
 	 * @param key the key of the lock
-	 * @return the run, which may have failed; empty if the database remembers none
+	 * @return the run, which need not have committed: check its
+	 * {@linkplain LockRun#outcome() outcome}. The result is empty if the database
+	 * remembers none
 	 * @throws LockUnavailableException if the database does not answer
 	 */
 	public Optional<LockRun> findLast(String key) {

@@ -18,9 +18,13 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.data.redis.core.script.RedisScript;
 
 /**
- * Guards data in Redis. A key next to each lock contains its newest fencing token. Locks
- * claim their token there when they are acquired, and {@link #writes()} change data only
- * while that claim is the newest.
+ * Guards data in Redis. A key next to each lock contains its newest fencing token.
+ * {@code CORRECTNESS} locks claim their token there when they are acquired, and
+ * {@link #writes()} change data only while that claim is the newest.
+ * <p>
+ * This guard is not auto-configured. Declare it as a bean, and leave
+ * {@code lock.fencing.claim-on-acquire} at its default, {@code true}. Otherwise, locks do
+ * not claim here, and their writes fail with a {@link LockUnavailableException}.
  * <p>
  * A write needs a claim of exactly its own token. It is therefore also refused if Redis
  * has lost the claim: by eviction, a restart, or a failover to a replica. Whatever Redis
