@@ -38,8 +38,8 @@ public interface LockLease extends AutoCloseable {
 	LockMode mode();
 
 	/**
-	 * Return the token of this acquisition. A caller that enters the lock again has the
-	 * same token.
+	 * Return the token of this acquisition. A caller that re-enters the lock has the same
+	 * token.
 	 * @return the token, never {@code null} in {@link LockMode#CORRECTNESS}, always
 	 * {@code null} in {@link LockMode#EFFICIENCY}
 	 */
@@ -60,8 +60,9 @@ public interface LockLease extends AutoCloseable {
 	Duration remaining();
 
 	/**
-	 * Ask the store to keep the lock for another time from now. This method never
-	 * acquires a lock again that was lost.
+	 * Ask the store to keep the lock for another time from now. This also restarts the
+	 * {@linkplain LockRequest#withMaxHold limit for the lock's renewal}. This method
+	 * never restores a lock that was lost.
 	 * @param ttl the new time to live, 10 ms to 365 days
 	 * @throws LockLostException if the lock was lost
 	 * @throws LockUnavailableException if the store did not answer; the lease then ends
@@ -109,9 +110,12 @@ public interface LockLease extends AutoCloseable {
 	}
 
 	/**
-	 * Release the lock, unless another holder has it by now. Further calls have no
-	 * effect. If the store does not answer, this method does not throw an exception: the
-	 * library repeats the release, and the lock ends with its ttl at the latest.
+	 * Release the lock, unless another holder has it by now. If the lock was acquired
+	 * inside a transaction that is still open, the lock is released after the commit or
+	 * rollback of that transaction. If this lease has re-entered a lock, the outermost
+	 * holder releases it. Further calls have no effect. If the store does not answer,
+	 * this method does not throw an exception: the library repeats the release, and the
+	 * lock ends with its ttl at the latest.
 	 */
 	@Override
 	void close();

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * <p>
  * In {@link LockMode#CORRECTNESS}, the library throws this exception when a transaction
  * is about to commit. That transaction is rolled back, and the call can be repeated. The
- * library also throws it when the holder enters the lost lock again, or sends its fencing
+ * library also throws it when the holder re-enters the lost lock, or sends its fencing
  * token to another service. The caller of the critical section receives a
  * {@link LockOutcomeUnknownException} instead if a part of the work has already been
  * committed, or if the section returns and was not one fenced transaction.

@@ -18,8 +18,20 @@ public enum LockMode {
 	/**
 	 * Locks and fences. Use it if a second run would damage data. Every acquisition has a
 	 * fencing token, and a resource that checks tokens refuses the writes of a former
-	 * holder. Two callers can still <em>run</em> at the same time, but only one of them
-	 * can commit.
+	 * holder. Two callers can still <em>run</em> at the same time, and both can commit,
+	 * but only in the order of their tokens: once the newer holder has stored its token,
+	 * the older holder's transaction is rolled back.
+	 * <p>
+	 * Spring's transactions on PostgreSQL, MySQL, MariaDB and H2 are fenced without
+	 * further code. Read and write in one transaction under the lock: by default, a
+	 * statement outside a transaction is not fenced, and neither is an email or a remote
+	 * call.
+	 * <p>
+	 * The database stores the tokens in the table {@code lock_fence}. Unless the database
+	 * is embedded, set {@code lock.tables.initialize=always}, or create the table in a
+	 * migration. A holder that stalls inside a transaction blocks its key until that
+	 * transaction ends. With {@code lock.fencing.jdbc.terminate-stale-transactions=true},
+	 * the next holder closes the stalled holder's connection instead.
 	 */
 	CORRECTNESS
 

@@ -6,19 +6,20 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.StringUtils;
 
 /**
- * A request for a lock.
+ * A request for a lock. It is immutable: begin with {@link #of}, and call the
+ * {@code with...} methods, each of which returns a copy.
  *
  * @param key the key of the lock; any text that is not blank
- * @param mode the damage that a duplicate run does
+ * @param mode whether the lock has a fencing token
  * @param ttl how long a crashed holder blocks others, 10 ms to 365 days; {@code null} for
- * the property {@code lock.ttl}
+ * the property {@code lock.ttl}, 30 s by default
  * @param waitTime how long to wait for a busy lock, up to 24 h; zero tries once;
- * {@code null} for the property {@code lock.wait-time}
+ * {@code null} for the property {@code lock.wait-time}, zero by default
  * @param minHold the minimum time for which the lock is held, even if the critical
  * section ends earlier; at most the ttl
  * @param autoRenew whether the lease is renewed while the critical section runs
  * @param maxHold how long the lease is renewed, 10 ms to 100 years; {@code null} for the
- * property {@code lock.renewal.max-hold}
+ * property {@code lock.renewal.max-hold}, 1 h by default
  * @param permits how many callers may hold the lock at once, 1 to 100
  * @param caller the name of the caller for messages and traces, for example
  * {@code OrderService#ship}; may be empty
@@ -57,7 +58,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	/**
 	 * Create a request.
 	 * @param key the key of the lock
-	 * @param mode the damage that a duplicate run does
+	 * @param mode whether the lock has a fencing token
 	 * @param ttl how long a crashed holder blocks others
 	 * @param waitTime how long to wait for a busy lock
 	 * @param minHold the minimum time for which the lock is held
@@ -106,7 +107,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	/**
 	 * Create a request that is not shared.
 	 * @param key the key of the lock
-	 * @param mode the damage that a duplicate run does
+	 * @param mode whether the lock has a fencing token
 	 * @param ttl how long a crashed holder blocks others
 	 * @param waitTime how long to wait for a busy lock
 	 * @param minHold the minimum time for which the lock is held
@@ -129,7 +130,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	/**
 	 * Create a request without a message for the end user.
 	 * @param key the key of the lock
-	 * @param mode the damage that a duplicate run does
+	 * @param mode whether the lock has a fencing token
 	 * @param ttl how long a crashed holder blocks others
 	 * @param waitTime how long to wait for a busy lock
 	 * @param minHold the minimum time for which the lock is held
@@ -150,7 +151,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	/**
 	 * Create a request with one permit, the default limit for its renewal, and no name.
 	 * @param key the key of the lock
-	 * @param mode the damage that a duplicate run does
+	 * @param mode whether the lock has a fencing token
 	 * @param ttl how long a crashed holder blocks others
 	 * @param waitTime how long to wait for a busy lock
 	 * @param minHold the minimum time for which the lock is held
@@ -172,7 +173,8 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 
 	/**
 	 * Return a request in {@link LockMode#EFFICIENCY}, with the durations of the
-	 * properties.
+	 * properties. By default, the caller does not wait for a busy lock, the ttl is 30
+	 * seconds, and the lock is renewed for up to one hour.
 	 * @param key the key of the lock
 	 * @return a request
 	 * @throws LockKeyException if the key is blank
@@ -210,7 +212,7 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 
 	/**
 	 * Return this request with another mode.
-	 * @param mode the damage that a duplicate run does
+	 * @param mode whether the lock has a fencing token
 	 * @return a request
 	 */
 	public LockRequest withMode(LockMode mode) {
@@ -220,7 +222,8 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 
 	/**
 	 * Return this request with another time to live.
-	 * @param ttl 10 ms to 365 days; {@code null} for the property
+	 * @param ttl how long a crashed holder blocks others, 10 ms to 365 days; {@code null}
+	 * for the property {@code lock.ttl}, 30 s by default
 	 * @return a request
 	 */
 	public LockRequest withTtl(@Nullable Duration ttl) {
@@ -230,7 +233,8 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 
 	/**
 	 * Return this request with another wait time.
-	 * @param waitTime up to 24 h; zero tries once; {@code null} for the property
+	 * @param waitTime how long to wait for a busy lock, up to 24 h; zero tries once;
+	 * {@code null} for the property {@code lock.wait-time}, zero by default
 	 * @return a request
 	 */
 	public LockRequest withWaitTime(@Nullable Duration waitTime) {
@@ -259,10 +263,12 @@ public record LockRequest(String key, LockMode mode, @Nullable Duration ttl, @Nu
 	}
 
 	/**
-	 * Return this request with another limit for its renewal. After that time, the lock
-	 * ends although its critical section still runs.
-	 * @param maxHold 10 ms to {@link #NO_MAX_HOLD}, counted from the acquisition;
-	 * {@code null} for the property
+	 * Return this request with another limit for its renewal. After that time, renewal
+	 * stops, and the lock expires within its ttl although the critical section still
+	 * runs. The time counts from the acquisition, and starts again with each re-entry and
+	 * each {@link LockLease#extend(Duration) extension}.
+	 * @param maxHold 10 ms to {@link #NO_MAX_HOLD}; {@code null} for the property
+	 * {@code lock.renewal.max-hold}, 1 h by default
 	 * @return a request
 	 */
 	public LockRequest withMaxHold(@Nullable Duration maxHold) {

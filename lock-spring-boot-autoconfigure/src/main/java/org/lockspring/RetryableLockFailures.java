@@ -18,10 +18,9 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 /**
  * Matches the lock failures that have committed nothing and can succeed on a retry: a
  * busy lock, a {@linkplain LockUnavailableException#isRetryable() transient} outage, a
- * {@linkplain LockLostException lost lock}, a
- * {@linkplain StaleFencingTokenException refused fencing token}, and a lock that is
- * refused because the open transaction has an old snapshot. That last case needs a retry
- * around the transaction. A
+ * {@linkplain LockLostException lost lock}, a {@linkplain StaleFencingTokenException
+ * refused fencing token}, and a lock that is refused because the open transaction has an
+ * old snapshot. That last case needs a retry around the transaction. A
  * {@link org.lockspring.fencing.FencingTokenRegressionException} matches too, although it
  * usually recurs until the tokens are repaired, so limit the attempts. Use this predicate
  * with Resilience4j, Spring Retry, {@code RetryPolicy} or Reactor.

@@ -13,20 +13,32 @@ import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;
 
 /**
- * Runs a method under a distributed lock, so that calls with the same key exclude each
- * other across all instances:
+ * Runs a method of a Spring bean under a distributed lock, so that calls with the same
+ * key exclude each other across all instances:
  *
  * <pre>
- * &#64;DistributedLock(key = "account:#{#id}", mode = LockMode.CORRECTNESS, waitTime = "5s")
- * &#64;Transactional
- * public void withdraw(long id, long amount) { ... }
+ * &#64;DistributedLock(key = "order:#{#id}", waitTime = "5s")
+ * public void ship(long id) {
  * </pre>
  *
- * The lock is renewed while the method runs, for up to {@code lock.renewal.max-hold}, an
- * hour by default. It is released after the method's transaction has ended. By default, a
- * call that finds the lock busy throws {@link org.lockspring.LockNotAcquiredException} at
- * once. A holder that pauses for longer than the {@link #ttl} loses its lock but keeps
- * running, so choose the {@link #mode} {@code CORRECTNESS} to protect data.
+ * By default, a call that finds the lock busy throws
+ * {@link org.lockspring.LockNotAcquiredException} at once. The lock is renewed while the
+ * method runs, for up to an hour. For longer work, raise the property
+ * {@code lock.renewal.max-hold}: the annotation has no attribute for that limit.
+ * <p>
+ * A holder that pauses for longer than the {@link #ttl} loses its lock but keeps running.
+ * To protect data from such a holder, choose {@link LockMode#CORRECTNESS}, which needs a
+ * table. Read and write the data in the method's transaction:
+ *
+ * <pre>
+ * &#64;Transactional
+ * &#64;DistributedLock(key = "{'wallet:' + #from, 'wallet:' + #to}", mode = LockMode.CORRECTNESS, waitTime = "5s")
+ * public void transfer(String from, String to, long amount) {
+ * </pre>
+ *
+ * The lock is acquired before the method's transaction begins, and released after that
+ * transaction has ended. If the caller already has a transaction, see
+ * {@link #joinTransaction}.
  * <p>
  * A call on {@code this} bypasses the Spring bean and therefore the lock, unless
  * {@code lock.annotation.mode=aspectj}. A warning at startup names such calls. A lock
@@ -99,7 +111,8 @@ public @interface DistributedLock {
 	 * lock is {@linkplain #autoRenew renewed}. From 10 ms to 365 days: {@code 30s},
 	 * {@code PT30S}, <code>${property}</code>, or plain milliseconds. A plain number that
 	 * looks like seconds, such as {@code 30}, is reported as a mistake.
-	 * @return a duration, by default the property {@code lock.ttl}
+	 * @return a duration, by default 30 s, unless the property {@code lock.ttl} sets
+	 * another default
 	 */
 	String ttl() default "";
 
@@ -107,7 +120,8 @@ public @interface DistributedLock {
 	 * How long to wait for a busy lock, up to 24 h. Zero tries once. In the after-commit
 	 * callbacks of a Kafka, RabbitMQ or JMS listener, a blocking call that would fail
 	 * waits for a minute by default.
-	 * @return a duration, by default the property {@code lock.wait-time}
+	 * @return a duration such as {@code 5s}, by default zero, unless the property
+	 * {@code lock.wait-time} sets another default
 	 */
 	String waitTime() default "";
 
@@ -148,7 +162,7 @@ public @interface DistributedLock {
 
 	/**
 	 * Whether to throw an exception or to skip the method if the lock is still busy after
-	 * the wait time.
+	 * the wait time, or if its {@link #once} work is already done.
 	 * @return the reaction, by default an exception
 	 */
 	OnBusy onBusy() default OnBusy.THROW;
@@ -212,16 +226,17 @@ public @interface DistributedLock {
 
 	/**
 	 * Whether the lock joins a transaction that the caller has open. That transaction
-	 * then claims the fencing token, and keeps the lock until it ends, even if the method
-	 * has a transaction of its own.
+	 * then stores the fencing token. The lock is released after its commit or rollback,
+	 * even if the method has a transaction of its own.
 	 * <p>
 	 * With {@code false}, the call behaves as if its caller had no transaction. Spring
-	 * suspends it, the lock is acquired, the method's own transaction commits, and the
-	 * lock is released. The lock therefore does not protect what the caller does later,
-	 * and the caller's rollback does not undo the method. The caller keeps its connection
-	 * while it waits, and the method needs a second one. A key that the caller holds is
-	 * still re-entered. A transaction of another manager is not suspended, so the
-	 * method's writes to that manager's database join it, and are not fenced.
+	 * suspends the caller's transaction, the lock is acquired, the method's own
+	 * transaction commits, and the lock is released. The lock therefore does not protect
+	 * what the caller does later, and the caller's rollback does not undo the method. The
+	 * caller keeps its connection while it waits, and the method needs a second one. A
+	 * key that the caller holds is still re-entered. A transaction of another manager is
+	 * not suspended, so the method's writes to that manager's database join it, and are
+	 * not fenced.
 	 * <p>
 	 * {@code false} requires {@code @Transactional(propagation = REQUIRES_NEW)}, and must
 	 * be set on all locks of the method. Startup fails for a reactive or suspending

@@ -14,8 +14,8 @@ import org.springframework.core.annotation.AliasFor;
 
 /**
  * Rejects a double submission to a handler method of Spring MVC or WebFlux. If a user
- * sends the same request again while the first one runs, or
- * {@linkplain #within soon after} it, the method does not run: the call fails with a
+ * sends the same request again while the first one runs, or {@linkplain #within soon
+ * after} it, the method does not run: the call fails with a
  * {@link org.lockspring.LockNotAcquiredException}, which is answered with status 409,
  * unless the application handles the exception itself or sets
  * {@code lock.problem-details.enabled=false}.

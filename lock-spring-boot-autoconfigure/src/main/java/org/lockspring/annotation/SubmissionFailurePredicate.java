@@ -13,7 +13,8 @@ public interface SubmissionFailurePredicate {
 	/**
 	 * Return whether a guarded method has failed. This is called with the value of a
 	 * future, with each value of a publisher, and with both a {@code ResponseEntity} and
-	 * its body. It must not block. An exception is reported, and counts as {@code false}.
+	 * its body. It must not block. An exception is reported, and the result then counts
+	 * as a success: the remaining predicates are not asked.
 	 * @param result a result of any guarded method
 	 * @return whether the same request may run again
 	 */

@@ -161,8 +161,9 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	/**
 	 * Settings of the mode EFFICIENCY.
 	 *
-	 * @param backend Backend that stores the EFFICIENCY locks. Defaults to the only
-	 * available one.
+	 * @param backend Backend that stores the EFFICIENCY locks. By default, a store such
+	 * as Redis wins over a SQL database, which wins over MongoDB. Required if there are
+	 * several such stores, for example Redis and etcd.
 	 * @param onUnavailable What happens to a call when the store is unavailable. With
 	 * 'run', a method or callback runs without its EFFICIENCY locks, and a warning is
 	 * logged. 'acquire' still throws.
@@ -175,7 +176,8 @@ public record LockProperties(@DefaultValue("true") boolean enabled, @Nullable St
 	 * Settings of the mode CORRECTNESS.
 	 *
 	 * @param backend Backend that stores the CORRECTNESS locks and issues their fencing
-	 * tokens. Defaults to the only available one.
+	 * tokens. By default, a store such as Redis wins over a SQL database, which wins over
+	 * MongoDB. Required if there are several such stores, for example Redis and etcd.
 	 * @param unmetAssumptions What happens when an assumption behind the locks does not
 	 * hold. With 'fail', even an advisory one stops the startup if annotated methods use
 	 * CORRECTNESS. With 'ignore', there is no warning and no DEGRADED health.

@@ -20,13 +20,19 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.base.name.Permits;
 
 /**
- * Runs code under a lock. {@link LockTemplate} implements this interface, and tests can
- * stub it.
+ * Runs code under a distributed lock. {@link LockTemplate} implements this interface, and
+ * has examples and the defaults. Tests can stub this interface.
  * <p>
- * Locks are reentrant: if the caller already holds a valid lease of the same key, it uses
- * that lease and its token again, without a request to the store.
+ * Locks are reentrant inside a callback: a nested call for the same key uses the
+ * callback's lease and token, without a request to the store. The outermost call releases
+ * the lock. A lease from {@link #acquire} or {@link #acquireDetached} is different: its
+ * key is busy even for the thread that acquired it, unless the nested call runs inside
+ * {@link org.lockspring.CurrentLock#with}.
  * <p>
- * If the critical section is one transaction, prefer {@code LockedTransactionTemplate}.
+ * If a lock is acquired inside an open transaction, that transaction stores the fencing
+ * token, and the lock is released only after its commit or rollback. If the critical
+ * section is one transaction, prefer
+ * {@link org.lockspring.transaction.LockedTransactionTemplate}.
  *
  * @since 0.1.0
  */
@@ -39,20 +45,28 @@ public interface LockOperations {
 	 * another one that explains it. Only {@link LockOutcomeUnknownException} means that
 	 * something may be committed although the lock was lost.
 	 * <p>
-	 * The lock ends when the callback returns. For a future, use {@link #executeAsync},
-	 * and for a publisher {@code ReactiveLockTemplate}.
+	 * The lock is released when the callback ends. If the caller has an open transaction,
+	 * the lock is released after that transaction has ended instead. If the callback
+	 * returns a future, use {@link #executeAsync}. For a publisher, use
+	 * {@link ReactiveLockTemplate}.
 	 * @param request the request for the lock
 	 * @param callback the callback
 	 * @param <T> the type of the result
 	 * @param <E> the type of the callback's exception
 	 * @return the result of the callback
 	 * @throws E if the callback throws it
-	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
-	 * @throws LockUnavailableException if the store did not answer or refused the request
-	 * @throws StaleFencingTokenException if the database refused the new token
+	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time, or
+	 * the waiting thread was interrupted
+	 * @throws LockUnavailableException if the store did not answer or refused the
+	 * request, or the application is shutting down. With
+	 * {@code lock.efficiency.on-unavailable=run}, an outage lets the callback run without
+	 * its EFFICIENCY lock instead
+	 * @throws StaleFencingTokenException if the database refused the token
 	 * @throws LockOutcomeUnknownException in CORRECTNESS, if the lock was lost while the
 	 * callback ran, and the callback was not one fenced transaction
-	 * @throws LockLostException if the caller already holds the lock and has lost it
+	 * @throws LockLostException in CORRECTNESS, if the lock was lost before the
+	 * callback's transaction could commit, or if the caller re-enters a lock that it has
+	 * lost
 	 * @throws InvalidLockDefinitionException if the caller holds the lock in EFFICIENCY
 	 * and requests CORRECTNESS, or if no store supports the mode
 	 */
@@ -84,6 +98,7 @@ public interface LockOperations {
 	 * @return the result of the callback; empty if the lock was busy for the whole wait
 	 * time, or if the callback returned {@code null}
 	 * @throws E if the callback throws it
+	 * @throws LockNotAcquiredException if the waiting thread was interrupted
 	 * @throws LockUnavailableException as {@link #execute}
 	 * @throws LockLostException as {@link #execute}
 	 */
@@ -140,8 +155,10 @@ public interface LockOperations {
 
 	/**
 	 * Acquire a lock that the caller has to close, for example with
-	 * {@code try}-with-resources. Any thread may close it. Until then, the lease is bound
-	 * to the calling thread and fences the transactions of that thread.
+	 * {@code try}-with-resources. Any thread may close the lease. Until then, the lease
+	 * is bound to the calling thread and fences the transactions of that thread. A
+	 * further call for the same key finds the lock busy, even on that thread, unless it
+	 * runs inside {@link org.lockspring.CurrentLock#with}.
 	 * @param request the request for the lock
 	 * @return the lease
 	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
@@ -152,8 +169,8 @@ public interface LockOperations {
 
 	/**
 	 * Acquire a lock for code that runs on other threads. Unlike {@link #acquire}, this
-	 * method does not bind the lease to the calling thread, and it does not enter a lock
-	 * again that the caller already holds: such a lock is busy.
+	 * method does not bind the lease to the calling thread, and it never re-enters a
+	 * lock: a lock that the caller already holds is busy.
 	 * @param request the request for the lock
 	 * @return the lease. Run code under it with {@link org.lockspring.CurrentLock#with},
 	 * and close it on any thread
@@ -171,6 +188,7 @@ public interface LockOperations {
 	 * Acquire a lock that the caller has to close, unless the lock is busy.
 	 * @param request the request for the lock
 	 * @return the lease; empty if the lock was busy for the whole wait time
+	 * @throws LockNotAcquiredException if the waiting thread was interrupted
 	 * @throws LockUnavailableException as {@link #acquire}
 	 */
 	Optional<LockLease> tryAcquire(LockRequest request);
@@ -232,8 +250,8 @@ public interface LockOperations {
 	 * lock is renewed on its own and can be lost on its own.
 	 * @param requests at least one request. If two requests have the same key, the one in
 	 * CORRECTNESS applies. The shortest wait time applies to all locks
-	 * @param callback the callback, which receives the lease of the last key.
-	 * {@link org.lockspring.CurrentLock#lease(String)} returns the others
+	 * @param callback the callback, which receives the lease of the last key in sort
+	 * order. {@link org.lockspring.CurrentLock#lease(String)} returns the others
 	 * @param <T> the type of the result
 	 * @param <E> the type of the callback's exception
 	 * @return the result of the callback
@@ -263,7 +281,8 @@ public interface LockOperations {
 			LockCallback<? extends CompletionStage<T>, E> callback) throws E;
 
 	/**
-	 * Run a callback under a lock in EFFICIENCY, with the durations of the properties.
+	 * Run a callback under a lock in EFFICIENCY, with the defaults of
+	 * {@link LockRequest#of}. By default, this method does not wait for a busy lock.
 	 * @param key the key of the lock
 	 * @param callback the callback
 	 * @param <T> the type of the result
@@ -271,6 +290,8 @@ public interface LockOperations {
 	 * @return the result of the callback
 	 * @throws E if the callback throws it
 	 * @throws LockKeyException if the key is blank
+	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
+	 * @throws LockUnavailableException if the store did not answer or refused the request
 	 * @see #execute(LockRequest, LockCallback)
 	 */
 	default <T extends @Nullable Object, E extends Throwable> T execute(String key, LockCallback<T, E> callback)
@@ -284,7 +305,7 @@ public interface LockOperations {
 	 * @param key the key of the lock
 	 * @param action the action, which receives the lease
 	 * @throws LockKeyException if the key is blank
-	 * @throws LockNotAcquiredException if the lock is busy
+	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
 	 * @since 0.1.0
 	 * @see #executeWithoutResult(LockRequest, Consumer)
 	 */
@@ -301,7 +322,8 @@ public interface LockOperations {
 	 * @param callback the callback
 	 * @param <T> the type of the result
 	 * @param <E> the type of the callback's exception
-	 * @return the result of the callback; empty if the lock was busy
+	 * @return the result of the callback; empty if the lock was busy, or if the callback
+	 * returned {@code null}
 	 * @throws E if the callback throws it
 	 * @throws LockKeyException if the key is blank
 	 * @see #tryExecute(LockRequest, LockCallback)
@@ -321,6 +343,8 @@ public interface LockOperations {
 	 * @return a future that completes like the stage, after the lock was released
 	 * @throws E if the callback throws it
 	 * @throws LockKeyException if the key is blank
+	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
+	 * @throws LockUnavailableException if the store did not answer or refused the request
 	 * @see #executeAsync(LockRequest, LockCallback)
 	 */
 	default <T extends @Nullable Object, E extends Throwable> CompletableFuture<T> executeAsync(String key,
@@ -333,6 +357,8 @@ public interface LockOperations {
 	 * @param key the key of the lock
 	 * @return the lease
 	 * @throws LockKeyException if the key is blank
+	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
+	 * @throws LockUnavailableException if the store did not answer or refused the request
 	 * @see #acquire(LockRequest)
 	 */
 	default LockLease acquire(String key) {

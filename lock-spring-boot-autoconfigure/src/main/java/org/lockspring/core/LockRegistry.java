@@ -20,20 +20,44 @@ import org.lockspring.LockRequest;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
- * Locks in the shape of {@link java.util.concurrent.locks.Lock}, for code that is written
- * against it. Nothing is kept per key.
- * <p>
- * The shape hides what matters: a lease can be lost while it is held, and {@code Lock}
- * has no way to say so before {@code unlock()}. Prefer {@link LockTemplate}. Locks belong
- * to the thread that took them and are reentrant; conditions are not supported. Locking
- * again restarts {@code lock.renewal.max-hold}. If the lock was lost meanwhile, locking
- * again acquires it anew in {@link LockMode#EFFICIENCY}, and throws
- * {@link org.lockspring.LockLostException} in {@link LockMode#CORRECTNESS}, where the
- * work of the first hold may be outdated.
+ * Provides distributed locks as {@link Lock java.util.concurrent.locks.Lock}. The starter
+ * declares a {@code LockRegistry} bean, so inject it instead of calling the constructor.
+ * This class is thread-safe, and keeps nothing for a key that no thread holds.
+ *
+ * <pre>
+ * Lock lock = this.registry.obtain("order:" + id);
+ * if (!lock.tryLock(5, TimeUnit.SECONDS)) {
+ *     throw new IllegalStateException("Order " + id + " is busy");
+ * }
+ * try {
+ *     this.labels.print(id);
+ * }
+ * finally {
+ *     lock.unlock();
+ * }
+ * </pre>
+ *
+ * {@code lock()} waits without a limit, and {@code tryLock()} does not wait. The bean's
+ * locks have the mode {@link LockMode#EFFICIENCY} and a ttl of 30 seconds
+ * ({@code lock.ttl}). They are renewed until {@code unlock()}, for up to one hour
+ * ({@code lock.renewal.max-hold}). To change these defaults for one lock, use
+ * {@link #obtain(LockRequest)}.
  * <p>
  * Always call {@code unlock()} after a successful {@code lock()} or {@code tryLock()},
- * even if the lock was lost. Until then, the lost lock stays on its thread, and in
- * {@code CORRECTNESS} every transaction of that thread is rolled back.
+ * even if the lock was lost. Until then, the lost lock stays bound to the thread, and in
+ * {@code CORRECTNESS} every transaction of that thread is rolled back. If the lock was
+ * acquired inside an open transaction, other callers get it only after that transaction
+ * has ended.
+ * <p>
+ * A lock can be lost while it is held, and a {@code Lock} cannot report that before
+ * {@code unlock()}. In new code, prefer {@link LockTemplate}.
+ * <p>
+ * A lock belongs to the thread that acquired it, and is reentrant. Conditions are not
+ * supported. Locking again restarts the limit of {@code lock.renewal.max-hold}. If the
+ * lock was lost meanwhile, locking again acquires a new lease in {@code EFFICIENCY}. In
+ * {@link LockMode#CORRECTNESS}, locking again then throws a
+ * {@link org.lockspring.LockLostException}, because the data that the thread has read may
+ * be outdated.
  *
  * @since 0.1.0
  */
@@ -55,8 +79,8 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	/**
 	 * Create a registry.
-	 * @param operations takes the locks
-	 * @param mode what is at stake
+	 * @param operations acquires the locks
+	 * @param mode the mode of the locks from {@link #obtain(Object) obtain(key)}
 	 */
 	public LockRegistry(LockOperations operations, LockMode mode) {
 		this.operations = operations;
@@ -64,7 +88,8 @@ public class LockRegistry implements AopInfrastructureBean {
 	}
 
 	/**
-	 * Return the lock of a key. Two locks of equal keys are the same lock.
+	 * Return the lock of a key, without acquiring it. Two locks of equal keys are the
+	 * same lock.
 	 * @param key the key: the name of an enum constant, and the {@code toString()} of
 	 * anything else
 	 * @return the lock; its methods throw {@link org.lockspring.LockUnavailableException}
@@ -80,10 +105,11 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	/**
 	 * Return the lock of a request, with the mode, the ttl and the renewal of the
-	 * request. Its wait time has no effect: the caller chooses it with the method of the
-	 * lock.
+	 * request. The request's wait time has no effect: pass a wait time to
+	 * {@link Lock#tryLock(long, TimeUnit)} instead.
 	 * @param request the request
-	 * @return the lock, which equals all others of the same key that are shared if it is
+	 * @return the lock. Two locks of one registry are equal if their keys and
+	 * {@code shared} flags match
 	 */
 	public Lock obtain(LockRequest request) {
 		return new LeaseLock(this, request);
@@ -94,9 +120,9 @@ public class LockRegistry implements AopInfrastructureBean {
 	 * {@link #obtain(Object)}. The read lock is {@linkplain LockRequest#withShared
 	 * shared}, and always in {@link LockMode#EFFICIENCY}.
 	 * <p>
-	 * A thread that holds the write lock may take the read lock, and stays alone until it
-	 * has unlocked both. If it holds only the read lock, locking the write lock throws an
-	 * {@link org.lockspring.InvalidLockDefinitionException}.
+	 * A thread that holds the write lock may take the read lock, and excludes all other
+	 * callers until it has unlocked both. If a thread holds only the read lock, locking
+	 * the write lock throws an {@link org.lockspring.InvalidLockDefinitionException}.
 	 * @param key the key, as for {@link #obtain(Object)}
 	 * @return the pair of locks
 	 */

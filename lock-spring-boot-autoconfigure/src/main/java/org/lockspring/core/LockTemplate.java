@@ -30,8 +30,38 @@ import org.lockspring.internal.base.thread.RenewalThreads;
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
- * Runs code under a lock, on any store. Thread-safe. A call enters only those locks again
- * that it has acquired with the same template.
+ * Runs a block of code under a distributed lock. The starter declares a
+ * {@code LockTemplate} bean, so inject it instead of calling a constructor. This class is
+ * thread-safe, and shares its locks with
+ * {@link org.lockspring.annotation.DistributedLock @DistributedLock}.
+ *
+ * <pre>
+ * String label = this.locks.execute("order:" + id, (lease) -&gt; this.labels.print(id));
+ * </pre>
+ *
+ * A key is plain text, never an expression. With only a key, the lock has these defaults:
+ * <ul>
+ * <li>The mode is {@link LockMode#EFFICIENCY}, which has no fencing token.</li>
+ * <li>The call does not wait ({@code lock.wait-time}): a busy lock throws a
+ * {@link LockNotAcquiredException} at once.</li>
+ * <li>The ttl is 30 seconds ({@code lock.ttl}). The lock is renewed while the callback
+ * runs, so the ttl need not cover the work.</li>
+ * <li>Renewal stops after one hour ({@code lock.renewal.max-hold}). The lock then
+ * expires, although the callback keeps running.</li>
+ * </ul>
+ * A {@link LockRequest} changes the defaults for one call. This call waits for up to five
+ * seconds, and can then work for up to five hours:
+ *
+ * <pre>
+ * LockRequest request = LockRequest.of("import")
+ *     .withWaitTime(Duration.ofSeconds(5))
+ *     .withMaxHold(Duration.ofHours(5));
+ * this.locks.executeWithoutResult(request, (lease) -&gt; this.importer.run());
+ * </pre>
+ *
+ * To protect the data of a transaction, use
+ * {@link org.lockspring.transaction.LockedTransactionTemplate}. {@link LockOperations}
+ * describes re-entry and the exceptions. Locks are reentrant only within one template.
  *
  * @since 0.1.0
  */

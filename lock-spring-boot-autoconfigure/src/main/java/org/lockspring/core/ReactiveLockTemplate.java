@@ -84,8 +84,8 @@ public class ReactiveLockTemplate implements AopInfrastructureBean {
 	 * @param requests at least one request. If two requests have the same key, the one in
 	 * CORRECTNESS applies
 	 * @param chain creates the chain for each subscription, when the locks are held. It
-	 * receives the lease of the last key, and {@link #currentLease(String)} returns the
-	 * others
+	 * receives the lease of the last key in sort order, and {@link #currentLease(String)}
+	 * returns the others
 	 * @param <T> the type of the values
 	 * @return the chain under the locks; fails as that of {@link #execute}
 	 */

@@ -4,8 +4,8 @@ package org.lockspring.fencing;
  * Thrown when a guard refuses a fencing token. Usually, the guard has accepted a newer
  * token: the caller's lease has ended, and another caller has acquired the lock. A guard
  * also refuses a token that equals that of another acquisition, and a
- * {@linkplain FencingTokenRegressionException token of a store that has lost its counter}.
- * The refused write or transaction has changed nothing.
+ * {@linkplain FencingTokenRegressionException token of a store that has lost its
+ * counter}. The refused write or transaction has changed nothing.
  * <p>
  * This class does not extend {@link org.lockspring.LockException}, so a handler for that
  * type does not catch it.

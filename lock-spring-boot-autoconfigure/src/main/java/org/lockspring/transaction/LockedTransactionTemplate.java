@@ -25,12 +25,25 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /**
  * Runs one transaction under a lock, as a {@code @Transactional} method with
- * {@code @DistributedLock} does. Thread-safe.
+ * {@code @DistributedLock} does. This class is thread-safe. The starter does not declare
+ * a bean of it, so create one from the {@code LockTemplate} bean and your transaction
+ * manager:
+ *
+ * <pre>
+ * LockedTransactionTemplate locked = new LockedTransactionTemplate(this.locks, this.transactionManager);
+ * LockRequest request = LockRequest.of("account:" + id)
+ *     .withMode(LockMode.CORRECTNESS)
+ *     .withWaitTime(Duration.ofSeconds(5));
+ * locked.executeWithoutResult(request, (status) -&gt; this.accounts.withdraw(id, amount));
+ * </pre>
+ *
+ * Only a request in {@link org.lockspring.LockMode#CORRECTNESS} is fenced, and that mode
+ * needs a table. For several keys, use {@link #executeAll}.
  * <p>
  * Unlike {@link LockOperations#execute} around a {@link TransactionTemplate}, this class
- * knows that the critical section is nothing but the transaction. Where that is safe, it
- * therefore claims the fencing token only in the transaction. If the lock is lost after a
- * fenced commit, the caller receives the result.
+ * knows that the critical section is nothing but the transaction. Where that is safe,
+ * this class therefore claims the fencing token only in the transaction. If the lock is
+ * lost after a fenced commit, the caller receives the result.
  * <p>
  * With the {@code transaction} backend, a {@code CORRECTNESS} lock begins or joins a
  * default transaction of the primary transaction manager. Any other definition or manager
@@ -89,8 +102,9 @@ public final class LockedTransactionTemplate {
 
 	/**
 	 * Acquire a lock, run a callback in a transaction, and release the lock after the
-	 * transaction has ended. Throws the exceptions of {@link LockOperations#execute} and
-	 * {@link TransactionTemplate#execute}.
+	 * transaction has ended. If the caller has an open transaction, the lock is released
+	 * only after the caller's transaction has ended. Throws the exceptions of
+	 * {@link LockOperations#execute} and {@link TransactionTemplate#execute}.
 	 * @param request the request for the lock, whose {@link LockRequest#transaction()} is
 	 * ignored
 	 * @param callback the callback, which finds its lease with {@link CurrentLock}

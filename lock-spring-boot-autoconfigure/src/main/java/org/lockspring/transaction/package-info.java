@@ -1,6 +1,8 @@
 /**
- * Connects leases with transactions: a transaction claims the fencing tokens of its
- * leases, and a lock that is acquired inside a transaction is released after it.
+ * Runs a transaction under a lock, with
+ * {@link org.lockspring.transaction.LockedTransactionTemplate}. A transaction claims the
+ * fencing tokens of its leases, and a lock that is acquired inside a transaction is
+ * released after it.
  */
 @NullMarked
 package org.lockspring.transaction;
