@@ -542,6 +542,7 @@
 							<quiet>true</quiet>
 							<!-- Only Spring calls them -->
 							<sourceFileExcludes>**/*AutoConfiguration.java</sourceFileExcludes>
+							<excludePackageNames>org.lockspring.internal:org.lockspring.internal.*</excludePackageNames>
 						</configuration>
 						<executions>
 							<execution>

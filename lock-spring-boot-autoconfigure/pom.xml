@@ -355,6 +355,31 @@
 				</executions>
 			</plugin>
 		</plugins>
+		<pluginManagement>
+			<plugins>
+				<plugin>
+					<!-- For the profile "release". The overview is in src/main/javadoc -->
+					<groupId>org.apache.maven.plugins</groupId>
+					<artifactId>maven-javadoc-plugin</artifactId>
+					<configuration>
+						<groups>
+							<group>
+								<title>API</title>
+								<packages>org.lockspring:org.lockspring.annotation:org.lockspring.core:org.lockspring.fencing:org.lockspring.flyway:org.lockspring.integration:org.lockspring.kotlin:org.lockspring.leader:org.lockspring.memory:org.lockspring.mongodb:org.lockspring.once:org.lockspring.redis:org.lockspring.shedlock:org.lockspring.transaction</packages>
+							</group>
+							<group>
+								<title>SPI</title>
+								<packages>org.lockspring.backend:org.lockspring.sql</packages>
+							</group>
+							<group>
+								<title>Infrastructure</title>
+								<packages>org.lockspring.*</packages>
+							</group>
+						</groups>
+					</configuration>
+				</plugin>
+			</plugins>
+		</pluginManagement>
 	</build>
 
 	<profiles>
