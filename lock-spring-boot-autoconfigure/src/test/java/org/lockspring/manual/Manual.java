@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.springframework.boot.json.JsonParserFactory;
@@ -49,9 +50,18 @@ public final class Manual {
 		}
 	}
 
-	/** Return the README's {@code application.yml}. */
+	/** Return the README's {@code application.yml}, with the properties for fencing. */
 	public static String readmeYaml() {
-		return read(ROOT.resolve("README.md")).replaceFirst("(?s).*?```yaml\n(.*?)```.*", "$1");
+		return String.join("", readmeYamlBlocks());
+	}
+
+	/** Return the parts of that file. The first lock needs only the first part. */
+	static List<String> readmeYamlBlocks() {
+		return Pattern.compile("(?s)```yaml\n(.*?)```")
+			.matcher(read(ROOT.resolve("README.md")))
+			.results()
+			.map((block) -> block.group(1))
+			.toList();
 	}
 
 	/** Return the entries of Spring Boot's configuration metadata. */
