@@ -86,7 +86,8 @@ public @interface DistributedLock {
 	 * {@code #root.target}, {@code #root.targetClass} and {@code #root.args}. They can
 	 * call beans, as in {@code @tenants.current()}. Arguments and results are never
 	 * evaluated. A collection or an array results in one lock for each element, and the
-	 * method needs all of them. Nested ones are flattened, as in
+	 * method needs all of them. The order of these keys cannot cause a deadlock. Nested
+	 * collections are flattened, as in
 	 * <code>{#ids.!['product:' + #this], 'user:' + #user}</code>. A call without any key,
 	 * a null or blank key, or a value without a stable text form, causes a
 	 * {@link org.lockspring.LockKeyException}.
