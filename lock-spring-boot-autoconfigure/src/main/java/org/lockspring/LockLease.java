@@ -112,10 +112,10 @@ public interface LockLease extends AutoCloseable {
 	/**
 	 * Release the lock, unless another holder has it by now. If the lock was acquired
 	 * inside a transaction that is still open, the lock is released after the commit or
-	 * rollback of that transaction. If this lease has re-entered a lock, the outermost
-	 * holder releases it. Further calls have no effect. If the store does not answer,
-	 * this method does not throw an exception: the library repeats the release, and the
-	 * lock ends with its ttl at the latest.
+	 * rollback of that transaction. A lock that was re-entered stays held until every
+	 * call that shares the lock has ended. Further calls have no effect. If the store
+	 * does not answer, this method does not throw an exception: the library repeats the
+	 * release, and the lock ends with its ttl at the latest.
 	 */
 	@Override
 	void close();

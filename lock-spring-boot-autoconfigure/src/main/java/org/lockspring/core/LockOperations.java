@@ -82,7 +82,7 @@ public interface LockOperations {
 	 * @throws LockNotAcquiredException if the lock was busy for the whole wait time
 	 * @since 0.1.0
 	 */
-	@SuppressWarnings("NullAway") // It ignores the nullable type argument
+	@SuppressWarnings("NullAway") // NullAway ignores the nullable type argument
 	default void executeWithoutResult(LockRequest request, Consumer<LockLease> action) {
 		this.<@Nullable Void, RuntimeException>execute(request, (lease) -> {
 			action.accept(lease);
@@ -310,7 +310,7 @@ public interface LockOperations {
 	 * @since 0.1.0
 	 * @see #executeWithoutResult(LockRequest, Consumer)
 	 */
-	@SuppressWarnings("NullAway") // It ignores the nullable type argument
+	@SuppressWarnings("NullAway") // NullAway ignores the nullable type argument
 	default void executeWithoutResult(String key, Consumer<LockLease> action) {
 		this.<@Nullable Void, RuntimeException>execute(key, (lease) -> {
 			action.accept(lease);

@@ -1,8 +1,8 @@
 /**
- * The beans that lock a block of code: {@link org.lockspring.core.LockTemplate},
- * {@link org.lockspring.core.ReactiveLockTemplate},
- * {@link org.lockspring.core.LockRegistry} and {@link org.lockspring.core.NamedLocks}.
- * They wait, renew, re-enter and release in the same way on every store.
+ * The beans that acquire locks. {@link org.lockspring.core.LockTemplate},
+ * {@link org.lockspring.core.ReactiveLockTemplate} and
+ * {@link org.lockspring.core.LockRegistry} lock a block of code, and
+ * {@link org.lockspring.core.NamedLocks} holds a lock across requests.
  */
 @NullMarked
 package org.lockspring.core;

@@ -124,7 +124,7 @@ public final class LockedTransactionTemplate {
 	 * @param action the action, which finds its lease with {@link CurrentLock}
 	 * @since 0.1.0
 	 */
-	@SuppressWarnings("NullAway") // It ignores the nullable type argument
+	@SuppressWarnings("NullAway") // NullAway ignores the nullable type argument
 	public void executeWithoutResult(LockRequest request, Consumer<TransactionStatus> action) {
 		this.<@Nullable Void>execute(request, (status) -> {
 			action.accept(status);
