@@ -50,7 +50,6 @@ import org.lockspring.internal.base.report.Report;
 import org.lockspring.internal.base.report.Reporter;
 import org.lockspring.internal.base.report.Risk;
 import org.lockspring.internal.base.thread.LibraryTimer;
-import org.lockspring.sql.OldRows;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;
@@ -124,9 +123,6 @@ class ArchitectureTests {
 				.contains(outermost(type).getSimpleName()));
 
 	private static final String CLEANUP = "internal.base.cleanup";
-
-	/** A released facade of the cleanup, which its name keeps beside the dialects. */
-	private static final DescribedPredicate<JavaClass> OLD_ROWS = JavaClass.Predicates.equivalentTo(OldRows.class);
 
 	private static final String ADAPTER = "internal.adapter";
 
@@ -477,9 +473,8 @@ class ArchitectureTests {
 		.doNotBelongToAnyOf(LockMistakes.class, Risk.class, Report.class, Reporter.class)
 		.should()
 		.accessTargetWhere(DescribedPredicate.describe("a report without an id is made",
-				(JavaAccess<?> access) -> access.getName().equals("OF_THE_APPLICATION")
-						|| (access.getTargetOwner().isEquivalentTo(LockMistakes.class)
-								&& Set.of("report", "suspect").contains(access.getName()))))
+				(JavaAccess<?> access) -> (access.getTargetOwner().isEquivalentTo(LockMistakes.class)
+						&& Set.of("report", "suspect").contains(access.getName()))))
 		.orShould()
 		.dependOnClassesThat()
 		.resideInAnyPackage("org.slf4j..", "java.util.logging..");
@@ -566,9 +561,7 @@ class ArchitectureTests {
 		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", SHARED);
 		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
 		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", SHARED);
-		layers = layers.whereLayer(CLEANUP)
-			.mayOnlyAccessLayers("sql", "fencing")
-			.ignoreDependency(OLD_ROWS, JavaClass.Predicates.resideInAPackage(ROOT + "." + CLEANUP));
+		layers = layers.whereLayer(CLEANUP).mayOnlyAccessLayers("sql", "fencing");
 		for (String library : LIBRARIES) {
 			layers = layers.whereLayer(library)
 				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", CLEANUP, STATE, DATA_SOURCES, "root", "fencing",
@@ -654,8 +647,7 @@ class ArchitectureTests {
 
 			@Override
 			public SliceIdentifier getIdentifierOf(JavaClass type) {
-				return SliceIdentifier
-					.of(WEAVING.test(type) ? "weaving" : OLD_ROWS.test(type) ? "old rows" : type.getPackageName());
+				return SliceIdentifier.of(WEAVING.test(type) ? "weaving" : type.getPackageName());
 			}
 
 			@Override

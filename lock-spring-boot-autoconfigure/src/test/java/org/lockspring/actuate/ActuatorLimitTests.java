@@ -17,6 +17,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.assumption.OnMistake;
 import org.lockspring.assumption.StoreProbe;
 import org.lockspring.assumption.UnmetAssumptions;
 import org.lockspring.backend.Assumption;
@@ -52,7 +54,7 @@ class ActuatorLimitTests {
 
 	private final LockAssumptions assumptions = new LockAssumptions(this.backends,
 			() -> List.of(new LockAssumptions.Source("test", (mode) -> brokenAssumptions())), UnmetAssumptions.WARN,
-			Duration.ZERO);
+			Duration.ZERO, new LockMistakes(OnMistake.WARN));
 
 	private final List<LockLease> leases = new ArrayList<>();
 
@@ -138,7 +140,7 @@ class ActuatorLimitTests {
 		assertLength(five, 5, "assumptions");
 		assertThat(five.get("total")).isEqualTo(this.assumptions.latest().size());
 		Map<String, Object> details = new LockHealthIndicator(this.template,
-				new StoreProbe(this.backends, this.settings), this.assumptions)
+				new StoreProbe(this.backends, this.settings), this.assumptions, List::of)
 			.health()
 			.getDetails();
 		assertLength(details, 100, "unmetAssumptions");

@@ -73,7 +73,6 @@ class DistributedLockAspectTests {
 				assertThat(service.composed()).isTrue();
 				assertThat(service.repeated()).isTrue();
 				assertThat(backend.acquired()).containsExactly("final", "private", "static-a", "composed", "r1", "r2");
-				assertThat(service.inDeprecatedContainer()).isTrue();
 				backend.clear();
 				WovenClasses.Subclass subclass = context.getBean(WovenClasses.Subclass.class);
 				subclass.own();

@@ -15,7 +15,6 @@ import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
-import org.lockspring.autoconfigure.LockReactiveAutoConfiguration;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.testing.TestJvm;
 import reactor.blockhound.BlockHound;
@@ -82,8 +81,7 @@ class FirstReactiveCallsTests {
 		return new ReactiveWebApplicationContextRunner(
 				() -> new AnnotationConfigReactiveWebApplicationContext(new WatchedBeans(lookups)))
 			.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class,
-					LockReactiveAutoConfiguration.class, LockFencingAutoConfiguration.class,
-					LockHttpAutoConfiguration.class))
+					LockFencingAutoConfiguration.class, LockHttpAutoConfiguration.class))
 			.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory")
 			.withBean(LazyInitializationBeanFactoryPostProcessor.class)
 			.withBean(SubmissionFailurePredicate.class, () -> (result) -> false)

@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockKeyException;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
-import org.lockspring.internal.aop.key.KeyValue;
 import org.lockspring.internal.aop.key.LockKeyExpression;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -100,14 +99,6 @@ class KeyListTests {
 		assertThat(keys("{(#coupon ?: {}), 'user:' + #user}", null)).containsExactly("user:7");
 	}
 
-	/** A stored key of a submission depends on whether its value has such texts. */
-	@Test
-	void submissionsStillHaveNoTextsForANestedList() {
-		assertThat(texts("{#ids, #user}")).isNull();
-		assertThat(texts("{#coupons, #user}")).isNull();
-		assertThat(texts("#ids")).containsExactly("1", "2");
-	}
-
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
 			T(java.lang.Math).abs(-7)                           | 7
@@ -160,13 +151,6 @@ class KeyListTests {
 			.prepare(MergedAnnotation.of(DistributedLock.class, Map.of("key", key)), PLACE, Shop.class)
 			.key()
 			.keys(call(coupons));
-	}
-
-	private static List<String> texts(String key) {
-		return KeyValue
-			.of(LockKeyExpression.parseValue(key, "Shop#place", PLACE, new DefaultListableBeanFactory()),
-					call(List.of()))
-			.texts();
 	}
 
 	private static LockKeyExpression.Root call(List<?> coupons) {

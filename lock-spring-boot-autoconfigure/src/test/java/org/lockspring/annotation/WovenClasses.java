@@ -61,12 +61,6 @@ final class WovenClasses {
 			return CurrentLock.isHeld("r1") && CurrentLock.isHeld("r2");
 		}
 
-		@SuppressWarnings("deprecation")
-		@DistributedLocks({ @DistributedLock("c1"), @DistributedLock("c2") })
-		boolean inDeprecatedContainer() {
-			return CurrentLock.isHeld("c1") && CurrentLock.isHeld("c2");
-		}
-
 		@DistributedLock("composed")
 		@Retention(RetentionPolicy.RUNTIME)
 		@Target(ElementType.METHOD)

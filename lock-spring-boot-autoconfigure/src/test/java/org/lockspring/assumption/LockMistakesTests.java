@@ -4,6 +4,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.base.report.Risk;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -23,13 +25,13 @@ class LockMistakesTests {
 	void mistakeIsLoggedOnceAndListedWithTheAssumptions(CapturedOutput output) {
 		this.runner.withPropertyValues("lock.correctness.unmet-assumptions=fail").run((context) -> {
 			LockMistakes mistakes = LockMistakes.of(context);
-			mistakes.report("Orders#ship key", "it is a constant", "Write #id");
-			mistakes.report("Orders#ship key", "it is a constant", "Write #id");
+			Reporter.of(mistakes).report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+			Reporter.of(mistakes).report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
 			assertThat(output.getAll()).containsOnlyOnce("Orders#ship key: it is a constant. Write #id");
 			LockAssumptions assumptions = context.getBean(LockAssumptions.class);
 			assertThat(assumptions.latest()).singleElement().satisfies((entry) -> {
 				assertThat(entry.statement()).isEqualTo("Orders#ship key: it is a constant");
-				assertThat(entry.remedy()).isEqualTo("Write #id");
+				assertThat(entry.remedy()).startsWith("Write #id");
 			});
 			assertThat(assumptions.unmet()).as("what degrades the health").isEmpty();
 		});
@@ -40,8 +42,9 @@ class LockMistakesTests {
 		this.runner.withPropertyValues("lock.on-mistake=fail").run((context) -> {
 			for (int call = 0; call < 2; call++) {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
-					.isThrownBy(() -> LockMistakes.of(context).report("lock.ttl", "it has no unit", "Write 30s"))
-					.withMessage("lock.ttl: it has no unit. Write 30s");
+					.isThrownBy(() -> Reporter.of(LockMistakes.of(context))
+						.report(Risk.CONSTANT_KEY, "lock.ttl", "it has no unit", "Write 30s"))
+					.withMessageStartingWith("lock.ttl: it has no unit. Write 30s");
 			}
 		});
 	}
@@ -51,8 +54,8 @@ class LockMistakesTests {
 		LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
 		for (int i = 0; i < 1100; i++) {
 			String subject = "key " + i;
-			assertThatExceptionOfType(InvalidLockDefinitionException.class)
-				.isThrownBy(() -> mistakes.report(subject, "it is wrong", "Correct it"));
+			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(
+					() -> Reporter.of(mistakes).report(Risk.CONSTANT_KEY, subject, "it is wrong", "Correct it"));
 		}
 		assertThat(mistakes.list()).hasSize(1000);
 	}

@@ -17,6 +17,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 import org.springframework.beans.factory.BeanFactory;
@@ -101,7 +102,7 @@ class SeveralGuardsTests {
 	private ApplicationContextRunner withGuard(String url) {
 		DataSource database = new DriverManagerDataSource(url, "sa", "");
 		JdbcFencingGuard guard = new JdbcFencingGuard(database, "own", Duration.ofMinutes(1), Duration.ofDays(7));
-		new JdbcTemplate(database).execute(guard.createStatement());
+		FenceTables.create(database);
 		return this.runner.withBean(JdbcFencingGuard.class, () -> guard);
 	}
 

@@ -33,6 +33,7 @@ import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.backend.RunStore;
 import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.once.LockRuns;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.PausingCache;
 import org.lockspring.testing.UsesServer;
 
@@ -410,7 +411,7 @@ class AdviceOutcomeTests {
 		@Bean
 		RunStore runStore(DataSource database, BeanFactory beans) {
 			ProxyFactory store = new ProxyFactory(
-					new JdbcRunStore(database, beans, Duration.ofMinutes(1), Duration.ofDays(90)));
+					new JdbcRunStore(database, LockTables.DEFAULT, beans, Duration.ofMinutes(1), Duration.ofDays(90)));
 			store.addAdvice(
 					(MethodInterceptor) (call) -> call.getMethod().getName().equals("now") ? this.now : call.proceed());
 			return (RunStore) store.getProxy();

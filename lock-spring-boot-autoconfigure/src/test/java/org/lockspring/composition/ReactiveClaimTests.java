@@ -13,6 +13,7 @@ import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.r2dbc.R2dbcLeaseParticipant;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import reactor.core.publisher.Mono;
 
@@ -30,7 +31,8 @@ class ReactiveClaimTests extends ClaimContract {
 				: database.getUsername() + ":" + database.getPassword();
 		ConnectionFactory connections = ConnectionFactories
 			.get(database.getUrl().replace("jdbc:", "r2dbc:").replace("//", "//" + user + "@"));
-		R2dbcFencingGuard guard = new R2dbcFencingGuard(connections, "memory", Duration.ofSeconds(1));
+		R2dbcFencingGuard guard = new R2dbcFencingGuard(connections, LockTables.DEFAULT, "memory",
+				Duration.ofSeconds(1), Duration.ofDays(7));
 		DefaultTransactionDefinition definition = new DefaultTransactionDefinition();
 		definition.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
 		TransactionalOperator transaction = TransactionalOperator

@@ -32,8 +32,8 @@ class LongWaitTests {
 
 	private final Owners owners = new Owners("billing");
 
-	private final LockLine line = new LockLine("app:{k}", new Rules(HandOverLimits.DEFAULT.forLines(),
-			(request) -> this.owners.get(), this.owners, Owners::holder, () -> 0.5, false));
+	private final LockLine line = new LockLine("app:{k}",
+			new Rules(HandOverLimits.DEFAULT.forLines(), this.owners, Owners::holder, () -> 0.5, false));
 
 	private final List<Long> reports = new ArrayList<>();
 

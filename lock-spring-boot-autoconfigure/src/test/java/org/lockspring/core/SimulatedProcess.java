@@ -76,8 +76,8 @@ final class SimulatedProcess implements LockScheduler {
 		this.clock = new SimulatedClock(simulation);
 		this.released = simulation.chance(0.25);
 		this.backend = new SimulatedBackend(simulation, this);
-		Rules rules = new Rules(simulation.conditions.handOver.forLines(), (request) -> newOwner(), this::newOwner,
-				Owners::holder, simulation::random, this.backend.supportsTokenBatches());
+		Rules rules = new Rules(simulation.conditions.handOver.forLines(), this::newOwner, Owners::holder,
+				simulation::random, this.backend.supportsTokenBatches());
 		this.line = new LockLine("unused", rules);
 		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
 				(lock) -> new WatchedLine(lock, rules, simulation, this), this, this);

@@ -108,8 +108,7 @@ class TemplateCloseTests {
 	@Test
 	void callerThatEntersItsLineDuringTheCloseIsRefused() {
 		LockSettings settings = LongTtl.settings("app");
-		Rules rules = new Rules(settings.handOver().forLines(), (request) -> "owner", () -> "reader", Owners::holder,
-				() -> 0.5, false);
+		Rules rules = new Rules(settings.handOver().forLines(), () -> "reader", Owners::holder, () -> 0.5, false);
 		LockScheduler scheduler = new SystemScheduler();
 		AtomicReference<LockLines> lines = new AtomicReference<>();
 		lines.set(new LockLines(new LockBackends(this.store, this.store), new StoredNames("app"),

@@ -26,6 +26,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.CurrentPostgresServer;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.SqlServers;
@@ -70,8 +71,8 @@ class LargeTableTests {
 			this.observer.execute("INSERT INTO lock_run SELECT 'shop:{' || md5(i::text) || '}', 'forever', NULL, "
 					+ "(ARRAY['COMMITTED', 'FAILED'])[1 + i % 2], 'kept', "
 					+ "lpad(i::text, 24, '0'), 1 FROM generate_series(1, 200000) AS i; ANALYZE lock_run");
-			try (JdbcRunStore store = new JdbcRunStore(this.pool, new DefaultListableBeanFactory(), LongTtl.VALUE,
-					CleanedTable.RETENTION)) {
+			try (JdbcRunStore store = new JdbcRunStore(this.pool, LockTables.DEFAULT, new DefaultListableBeanFactory(),
+					LongTtl.VALUE, CleanedTable.RETENTION)) {
 				long before = pagesRead();
 				// Other plans need millions of rows to go wrong
 				new JdbcTemplate(this.pool).execute("SET plan_cache_mode = force_generic_plan");

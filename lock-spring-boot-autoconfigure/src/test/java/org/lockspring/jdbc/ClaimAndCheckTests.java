@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -45,7 +46,7 @@ class ClaimAndCheckTests {
 		TransactionTemplate transaction = new TransactionTemplate(new JdbcTransactionManager(this.database));
 		transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		try (JdbcFencingGuard guard = new JdbcFencingGuard(this.database, "redis", PATIENCE, Duration.ofDays(1))) {
-			this.jdbc.execute(guard.createStatement());
+			FenceTables.create(this.jdbc.getDataSource());
 			guard.claim(NAME, OLD);
 			Supplier<Boolean> older = () -> transaction
 				.execute((status) -> guard.claimAndCheckCommits(NAME, OLD) != null);

@@ -26,6 +26,7 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.testing.FenceTables;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -601,7 +602,7 @@ abstract class JdbcFencingGuardContract {
 						"CREATE TABLE");
 			assertThat(((LockUnavailableException) failure).isRetryable()).isFalse();
 		});
-		this.jdbc.execute(fresh.createStatement());
+		FenceTables.create(this.jdbc.getDataSource());
 		fresh.requireTable();
 		fresh.claim("r", token(1));
 		assertThat(stored("r")).isEqualTo(1);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.GuardedResourceContract;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.UsesServer;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -54,7 +55,7 @@ class JdbcGuardedResourceTests extends GuardedResourceContract {
 	protected Resource create() {
 		if (this.pool.getDataSource() == null) {
 			this.pool.setDataSource(freshDatabase());
-			this.jdbc.execute(guard().createStatement());
+			FenceTables.create(this.jdbc.getDataSource());
 			this.jdbc.execute("CREATE TABLE account (id VARCHAR(40) PRIMARY KEY, balance BIGINT)");
 		}
 		String id = UUID.randomUUID().toString();

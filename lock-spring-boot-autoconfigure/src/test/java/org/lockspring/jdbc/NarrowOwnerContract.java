@@ -13,7 +13,6 @@ import javax.sql.DataSource;
 import io.r2dbc.spi.ConnectionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockHolder;
 import org.lockspring.LockLease;
@@ -28,7 +27,6 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.submission.SubmissionLabels;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.springframework.core.io.ClassPathResource;
@@ -154,19 +152,6 @@ abstract class NarrowOwnerContract {
 	}
 
 	@Test
-	@Tag("extended")
-	void submissionKeepsItsLabelAndCanBeRevoked() {
-		LockTemplate template = template();
-		LockRequest submission = LockRequest.of("k").withName(SubmissionLabels.name("Shop#buy")).withCaller("Shop#buy");
-		try (LockLease lease = template.acquireDetached(SubmissionLabels.labeled(submission, "1a2b3c4d"))) {
-			String owner = heldLocks().find("k").orElseThrow().owner();
-			assertThat(owner).startsWith("#1a2b3c4d ? since ").hasSize(64);
-			assertThat(template.revoke("k", owner, "stuck")).isTrue();
-			assertThat(lease.isValid()).isFalse();
-		}
-	}
-
-	@Test
 	void operatorReleasesRowsOfBothWidths() {
 		HeldLocks operator = heldLocks();
 		granted(backend().acquire(attempt(1)));
@@ -180,7 +165,8 @@ abstract class NarrowOwnerContract {
 
 	/** Check a reactive guard of the same database. */
 	void assertSharesClaimsWith(ConnectionFactory connections) {
-		R2dbcFencingGuard reactive = new R2dbcFencingGuard(connections, "redis", Duration.ofMinutes(1));
+		R2dbcFencingGuard reactive = new R2dbcFencingGuard(connections, LockTables.DEFAULT, "redis",
+				Duration.ofMinutes(1), Duration.ofDays(7));
 		reactive.claim("r", token(7, 1));
 		guard(this.database).claim("r", token(7, 1));
 		assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(() -> reactive.claim("r", token(7, 2)));

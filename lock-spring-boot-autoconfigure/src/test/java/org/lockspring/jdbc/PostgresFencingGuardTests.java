@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -58,7 +59,7 @@ class PostgresFencingGuardTests extends JdbcFencingGuardContract {
 		PGSimpleDataSource dataSource = PostgresServer.freshDatabase();
 		JdbcFencingGuard guard = new JdbcFencingGuard(dataSource, "redis", TIMEOUT, JdbcFencingGuard.DEFAULT_RETENTION);
 		JdbcTemplate jdbc = new JdbcTemplate(dataSource);
-		jdbc.execute(guard.createStatement());
+		FenceTables.create(jdbc.getDataSource());
 		jdbc.execute("ALTER DATABASE " + dataSource.getDatabaseName() + " SET default_transaction_read_only = on");
 		assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(() -> guard.claim("r", new FencingToken(1, "a")))

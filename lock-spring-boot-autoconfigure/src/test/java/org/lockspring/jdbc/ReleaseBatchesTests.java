@@ -23,6 +23,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MySqlServer;
@@ -77,7 +78,8 @@ class ReleaseBatchesTests {
 			}
 
 		};
-		this.backend = new JdbcLockBackend(this.database, (target) -> pool, Duration.ofDays(7), LongTtl.VALUE);
+		this.backend = new JdbcLockBackend(this.database, LockTables.DEFAULT, (target) -> pool, Duration.ofDays(7),
+				LongTtl.VALUE);
 		this.entries = IntStream.range(0, SIZE).mapToObj((i) -> Entries.granted(this.backend, attempt(i))).toList();
 	}
 

@@ -47,6 +47,7 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.OnceJob;
 import org.lockspring.once.RunPeriods;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.TestJvm;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.WebApplicationType;
@@ -449,8 +450,8 @@ abstract class WorkOnceContract {
 		store.add(new LockRun("jobs:{nightly}", old.toString(), old.plus(1, ChronoUnit.DAYS), Outcome.COMMITTED,
 				"first", old, Duration.ZERO));
 		for (String instance : List.of("first", "second")) {
-			instance(instance).getBean(LockRuns.class).watch("nightly", daily);
-			instance(instance).getBean(LockRuns.class).watch("new job", daily);
+			instance(instance).getBean(LockRuns.class).watch("nightly", new OnceJob("nightly", daily, true, false));
+			instance(instance).getBean(LockRuns.class).watch("new job", new OnceJob("new job", daily, true, false));
 		}
 		await().untilAsserted(() -> assertThat(output).contains("The scheduled work of lock 'nightly' was not done"));
 		assertThat(lastRun("nightly").outcome()).isEqualTo(Outcome.MISSED);
@@ -471,7 +472,7 @@ abstract class WorkOnceContract {
 		store.add(new LockRun("jobs:{only}", "forever", null, Outcome.COMMITTED, "first", old, Duration.ZERO));
 		store.add(new LockRun("jobs:{failed}", "failed forever", null, Outcome.FAILED, "first", old, Duration.ZERO));
 		assertThat(lastRun("old")).isEqualTo(run.withKey("old"));
-		try (JdbcRunStore other = new JdbcRunStore(this.database, new DefaultListableBeanFactory(),
+		try (JdbcRunStore other = new JdbcRunStore(this.database, LockTables.DEFAULT, new DefaultListableBeanFactory(),
 				Duration.ofSeconds(5), Duration.ofDays(1))) {
 			other.add(run.withKey("other:{old}"));
 			other.housekeeping().clean();

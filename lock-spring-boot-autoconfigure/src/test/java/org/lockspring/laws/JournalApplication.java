@@ -21,6 +21,7 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.leader.LeadershipRevokedEvent;
 import org.lockspring.redis.RedisFencingGuard;
+import org.lockspring.testing.FenceTables;
 
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -40,7 +41,6 @@ import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Role;
 import org.springframework.context.event.EventListener;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.transaction.annotation.Propagation;
@@ -207,7 +207,7 @@ class JournalApplication {
 		JdbcFencingGuard secondGuard(Second second) {
 			JdbcFencingGuard guard = new JdbcFencingGuard(second.pool(), "second", Duration.ofMillis(1),
 					Duration.ofDays(7));
-			new JdbcTemplate(second.pool()).execute(guard.createStatement());
+			FenceTables.create(second.pool());
 			return guard;
 		}
 

@@ -19,6 +19,7 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.laws.ReactivePrograms.Backend;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.transaction.TransactionFence;
@@ -79,7 +80,8 @@ final class ReactiveApplication implements AutoCloseable {
 		LockBackends backends = this.context.getBean(LockBackends.class);
 		this.store = backends.correctness();
 		ConnectionPool others = database.pool(2, false);
-		R2dbcFencingGuard guard = new R2dbcFencingGuard(others, name, LongTtl.VALUE);
+		R2dbcFencingGuard guard = new R2dbcFencingGuard(others, LockTables.DEFAULT, name, LongTtl.VALUE,
+				Duration.ofDays(7));
 		List<TransactionFence> fence = List.of(new TransactionFence(() -> List.of(guard), true, () -> true));
 		this.sender = new LockTemplate(this.store, LongTtl.settings("laws"));
 		this.rival = new LockTemplate(backends, LongTtl.settings("laws"), fence);

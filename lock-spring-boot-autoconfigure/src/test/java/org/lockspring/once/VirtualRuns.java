@@ -189,6 +189,21 @@ class VirtualRuns implements RunStore {
 	}
 
 	@Override
+	public String firstName(String from) {
+		return null;
+	}
+
+	@Override
+	public void withdraw(LockRun run) {
+		end(run);
+	}
+
+	@Override
+	public boolean suspendsCaller(TransactionLocks.Call call) {
+		return false;
+	}
+
+	@Override
 	public void validate(TransactionLocks.Call call) {
 		throw new UnsupportedOperationException();
 	}

@@ -85,7 +85,8 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 	@BeforeEach
 	void createTables() {
 		this.connections = freshDatabase();
-		this.guard = new R2dbcFencingGuard(this.connections, "memory", Duration.ofSeconds(5));
+		this.guard = new R2dbcFencingGuard(this.connections, LockTables.DEFAULT, "memory", Duration.ofSeconds(5),
+				Duration.ofDays(7));
 		this.manager = new FencedR2dbcTransactionManager(this.connections, this.guard);
 		this.database = DatabaseClient.create(this.connections);
 		new ResourceDatabasePopulator(new ClassPathResource("org/lockspring/jdbc/schema-fence-" + platform() + ".sql"))
@@ -209,7 +210,8 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 	@Test
 	void tokensOfAnotherStoreAreNotCompared() {
 		this.guard.claim(NAME, new FencingToken(9, "a"));
-		R2dbcFencingGuard moved = new R2dbcFencingGuard(this.connections, "etcd", Duration.ofSeconds(5));
+		R2dbcFencingGuard moved = new R2dbcFencingGuard(this.connections, LockTables.DEFAULT, "etcd",
+				Duration.ofSeconds(5), Duration.ofDays(7));
 		assertThatExceptionOfType(FencingTokenRegressionException.class)
 			.isThrownBy(() -> moved.claim(NAME, new FencingToken(1000, "b")))
 			.withMessageContaining("DELETE FROM lock_fence WHERE namespace = 'memory'");

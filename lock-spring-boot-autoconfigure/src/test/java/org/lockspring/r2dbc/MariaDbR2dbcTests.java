@@ -16,6 +16,7 @@ import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
@@ -65,8 +66,8 @@ class MariaDbR2dbcTests extends FencedR2dbcTransactionContract {
 	@Test
 	void transactionDoesNotGoOnAfterAClaimHasReconnected() {
 		ConnectionFactory reconnecting = ConnectionFactories.get(this.url.replace("mariadb:", "mariadb:sequential:"));
-		FencedR2dbcTransactionManager manager = new FencedR2dbcTransactionManager(reconnecting,
-				new R2dbcFencingGuard(reconnecting, "memory", Duration.ofMinutes(1)));
+		FencedR2dbcTransactionManager manager = new FencedR2dbcTransactionManager(reconnecting, new R2dbcFencingGuard(
+				reconnecting, LockTables.DEFAULT, "memory", Duration.ofMinutes(1), Duration.ofDays(7)));
 		DatabaseClient bank = DatabaseClient.create(reconnecting);
 		DatabaseClient observer = DatabaseClient.create(this.pool);
 		Mono<Void> disconnect = bank.sql("SELECT CONNECTION_ID()")
@@ -94,11 +95,12 @@ class MariaDbR2dbcTests extends FencedR2dbcTransactionContract {
 	@Test
 	void otherDriverSharesTheRows() {
 		R2dbcFencingGuard other = new R2dbcFencingGuard(ConnectionFactories.get(this.url.replace("mariadb", "mysql")),
-				"memory", Duration.ofMinutes(1));
+				LockTables.DEFAULT, "memory", Duration.ofMinutes(1), Duration.ofDays(7));
 		other.claim("ü", new FencingToken(2, "a"));
 		assertThatExceptionOfType(StaleFencingTokenException.class)
-			.isThrownBy(() -> new R2dbcFencingGuard(this.pool, "memory", Duration.ofMinutes(1)).claim("ü",
-					new FencingToken(1, "b")));
+			.isThrownBy(() -> new R2dbcFencingGuard(this.pool, LockTables.DEFAULT, "memory", Duration.ofMinutes(1),
+					Duration.ofDays(7))
+				.claim("ü", new FencingToken(1, "b")));
 		assertThatExceptionOfType(StaleFencingTokenException.class)
 			.isThrownBy(() -> other.claim("ü", new FencingToken(2, "b")));
 	}

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.sql.LockTables;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.UsesServer;
 import org.springframework.r2dbc.core.DatabaseClient;
@@ -58,11 +59,12 @@ class MySqlR2dbcTests extends FencedR2dbcTransactionContract {
 	@Test
 	void otherDriverSharesTheRows() {
 		R2dbcFencingGuard other = new R2dbcFencingGuard(ConnectionFactories.get(this.url.replace("mysql", "mariadb")),
-				"memory", Duration.ofMinutes(1));
+				LockTables.DEFAULT, "memory", Duration.ofMinutes(1), Duration.ofDays(7));
 		other.claim("ü", new FencingToken(2, "a"));
 		assertThatExceptionOfType(StaleFencingTokenException.class)
-			.isThrownBy(() -> new R2dbcFencingGuard(this.pool, "memory", Duration.ofMinutes(1)).claim("ü",
-					new FencingToken(1, "b")));
+			.isThrownBy(() -> new R2dbcFencingGuard(this.pool, LockTables.DEFAULT, "memory", Duration.ofMinutes(1),
+					Duration.ofDays(7))
+				.claim("ü", new FencingToken(1, "b")));
 		assertThatExceptionOfType(StaleFencingTokenException.class)
 			.isThrownBy(() -> other.claim("ü", new FencingToken(2, "b")));
 	}

@@ -452,7 +452,7 @@ class RedissonDeploymentTests {
 		close(closed);
 		with("redisson", closed, this.withoutClient).run((context) -> assertThat(
 				new StoreProbe(context.getBean(LockBackends.class), context.getBean(LockSettings.class))
-					.probe(Set.of(LockMode.values()))
+					.probe(Set.of(LockMode.values()), List.of())
 					.get("redis"))
 			.isEmpty());
 	}

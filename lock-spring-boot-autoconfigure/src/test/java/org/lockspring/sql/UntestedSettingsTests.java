@@ -69,7 +69,7 @@ class UntestedSettingsTests {
 		DataSource database = SqlServers.freshDatabase("mysql", "run");
 		try (Connection job = database.getConnection();
 				Connection reader = database.getConnection();
-				JdbcRunStore store = new JdbcRunStore(new SingleConnectionDataSource(reader, true),
+				JdbcRunStore store = new JdbcRunStore(new SingleConnectionDataSource(reader, true), LockTables.DEFAULT,
 						new DefaultListableBeanFactory(), Duration.ofSeconds(2), LONG)) {
 			job.setAutoCommit(false);
 			new JdbcTemplate(new SingleConnectionDataSource(job, true))

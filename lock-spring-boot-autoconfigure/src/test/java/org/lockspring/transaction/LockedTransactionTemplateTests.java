@@ -23,6 +23,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -222,7 +223,7 @@ class LockedTransactionTemplateTests {
 		};
 		try (JdbcFencingGuard guard = new JdbcFencingGuard(database, "memory", Duration.ofSeconds(1),
 				JdbcFencingGuard.DEFAULT_RETENTION)) {
-			new JdbcTemplate(database).execute(guard.createStatement());
+			FenceTables.create(database);
 		}
 		return database;
 	}

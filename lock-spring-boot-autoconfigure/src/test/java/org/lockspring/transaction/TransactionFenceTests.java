@@ -22,6 +22,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -205,7 +206,7 @@ class TransactionFenceTests {
 		this.manager.setTransactionSynchronization(JdbcTransactionManager.SYNCHRONIZATION_NEVER);
 		JdbcFencingGuard guard = new JdbcFencingGuard(this.pool, "memory", Duration.ofSeconds(5),
 				JdbcFencingGuard.DEFAULT_RETENTION);
-		this.jdbc.execute(guard.createStatement());
+		FenceTables.create(this.jdbc.getDataSource());
 		LockTemplate locks = locks(this.manager, guard);
 		locks.execute(Client.REQUEST, (lease) -> {
 			this.transaction.executeWithoutResult((status) -> write(1));
@@ -247,7 +248,7 @@ class TransactionFenceTests {
 		routing.afterPropertiesSet();
 		JdbcFencingGuard guard = new JdbcFencingGuard(routing, "memory", Duration.ofSeconds(5),
 				JdbcFencingGuard.DEFAULT_RETENTION);
-		this.jdbc.execute(guard.createStatement());
+		FenceTables.create(this.jdbc.getDataSource());
 		JdbcTransactionManager routed = new JdbcTransactionManager(new LazyConnectionDataSourceProxy(routing));
 		TransactionTemplate readOnly = new TransactionTemplate(routed);
 		readOnly.setReadOnly(true);

@@ -75,7 +75,7 @@ record Release(int number, String commit) {
 
 	private List<Class<?>> programs() {
 		return switch (this.number) {
-			case 1 -> List.of(LedgerProgram.class, FirstReleaseApiTests.class);
+			case 1 -> List.of(LedgerProgram.class);
 			case 2, 3 -> List.of(LedgerProgram.class, OnceJobs.class);
 			default -> List.of(LedgerProgram.class, OnceJobs.class, NamedEditors.class, SharedReaders.class,
 					Submissions.class, StalledDeposits.class, Cleanups.class);

@@ -25,7 +25,6 @@ import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.autoconfigure.LockProblemDetailsAutoConfiguration;
-import org.lockspring.autoconfigure.LockReactiveAutoConfiguration;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.memory.MemoryLockBackend;
 
@@ -290,7 +289,7 @@ abstract class DuplicatesContract {
 	}
 
 	@ImportAutoConfiguration({ JacksonAutoConfiguration.class, LockAutoConfiguration.class,
-			LockAnnotationAutoConfiguration.class, LockReactiveAutoConfiguration.class, LockHttpAutoConfiguration.class,
+			LockAnnotationAutoConfiguration.class, LockHttpAutoConfiguration.class,
 			LockProblemDetailsAutoConfiguration.class })
 	static class Locks {
 

@@ -4,7 +4,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.web.SwitchedGuard.Kind;
 
@@ -64,9 +63,7 @@ class FencedHandlerTests {
 			.toList();
 		jdbc = instances.get(0).getBean(JdbcTemplate.class);
 		jdbc.execute("CREATE TABLE stock (id INT PRIMARY KEY, amount INT NOT NULL)");
-		jdbc.execute(new JdbcFencingGuard(jdbc.getDataSource(), "test", Duration.ofSeconds(1),
-				JdbcFencingGuard.DEFAULT_RETENTION)
-			.createStatement());
+		FenceTables.create(jdbc.getDataSource());
 	}
 
 	@AfterAll

@@ -40,11 +40,13 @@ import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.base.cleanup.CleanupTarget;
+import org.lockspring.internal.base.cleanup.TableCleanup;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.JdbcRunStore;
 import org.lockspring.jdbc.JdbcTransactionLocks;
-import org.lockspring.sql.OldRows;
+import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlError;
 import org.springframework.dao.ConcurrencyFailureException;
@@ -289,13 +291,14 @@ public abstract class SqlDialectContract {
 	@Test
 	public void cleanupDeletesOnlyOldClaims() {
 		this.database.guard().claim("contract:key", new FencingToken(1));
-		OldRows rows = OldRows.ofFence();
+		TableCleanup rows = TableCleanup.ofFence(LockTables.DEFAULT);
 		rows.use("contract:key");
-		rows.delete(this.database, Map.of("seconds", 600));
-		rows.delete(this.database, Map.of("seconds", Duration.ofDays(365).toSeconds()));
+		rows.delete(new CleanupTarget(this.database, "", (ex) -> false, Map.of("seconds", 600)));
+		rows.delete(new CleanupTarget(this.database, "", (ex) -> false,
+				Map.of("seconds", Duration.ofDays(365).toSeconds())));
 		assertThat(this.database.query("SELECT token FROM lock_fence")).hasSize(1);
 		Rivals.await("the row is deleted", () -> {
-			rows.delete(this.database, Map.of("seconds", 0));
+			rows.delete(new CleanupTarget(this.database, "", (ex) -> false, Map.of("seconds", 0)));
 			return this.database.query("SELECT token FROM lock_fence").isEmpty();
 		});
 	}

@@ -13,6 +13,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
+import org.lockspring.sql.LockTables;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceProperties;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.stereotype.Component;
@@ -51,7 +52,7 @@ public class Reactive implements Workload {
 		// The database may be starting too
 		database.sql("SELECT 1").fetch().one().onErrorComplete().block();
 		return new Connected(database, TransactionalOperator.create(new FencedR2dbcTransactionManager(connections,
-				new R2dbcFencingGuard(connections, origin, CLAIM_TIMEOUT))));
+				new R2dbcFencingGuard(connections, LockTables.DEFAULT, origin, CLAIM_TIMEOUT, Duration.ofDays(7)))));
 	}
 
 	@Override

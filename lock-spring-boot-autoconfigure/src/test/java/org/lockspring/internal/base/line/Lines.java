@@ -27,8 +27,7 @@ public final class Lines {
 	}
 
 	static Rules rules(Limits limits, Supplier<String> owners, DoubleSupplier random) {
-		return new Rules(limits, (request) -> owners.get(), owners, (owner, left) -> new LockHolder(owner, null, left),
-				random, false);
+		return new Rules(limits, owners, (owner, left) -> new LockHolder(owner, null, left), random, false);
 	}
 
 }
