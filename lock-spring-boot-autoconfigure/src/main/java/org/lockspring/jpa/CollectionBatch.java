@@ -4,10 +4,9 @@ import java.util.List;
 
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.PersistenceContext;
-import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.hibernate.loader.ast.internal.CollectionBatchLoaderInPredicate;
 import org.hibernate.loader.ast.internal.CollectionLoaderNamedQuery;
-import org.hibernate.loader.ast.spi.BatchLoaderFactory;
 import org.hibernate.persister.collection.AbstractCollectionPersister;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
@@ -43,11 +42,10 @@ record CollectionBatch(SharedSessionContractImplementor reader, CollectionPersis
 					owner);
 			context.addEntity(this.reader.generateEntityKey(owners.getIdentifier(owner, this.reader), owners), owner);
 		}
-		SessionFactoryImplementor factory = this.reader.getFactory();
-		factory.getServiceRegistry()
-			.requireService(BatchLoaderFactory.class)
-			.createCollectionBatchLoader(unloaded.size(), this.reader.getLoadQueryInfluencers(),
-					this.role.getAttributeMapping(), factory)
+		// Hibernate would prefer an array parameter, which truncates CHAR keys and shifts
+		// timestamps. Their collections would look empty
+		new CollectionBatchLoaderInPredicate(unloaded.size(), this.reader.getLoadQueryInfluencers(),
+				this.role.getAttributeMapping(), this.reader.getFactory())
 			.load(unloaded.get(0).getKey(), this.reader);
 	}
 
