@@ -119,8 +119,12 @@ final class InnoDbInspection {
 
 	private static Row test(JdbcSession session, String sql, Map<String, ?> name) {
 		return session.execute(sql, name, (statement) -> {
-			try (ResultSet result = statement.executeQuery()) {
-				return !result.next() ? Row.ABSENT : (result.getInt(1) == 0) ? Row.LOCKED : Row.FREE;
+			try {
+				// MySQL's driver refuses executeQuery() for BEGIN and SET STATEMENT
+				statement.execute();
+				try (ResultSet result = statement.getResultSet()) {
+					return !result.next() ? Row.ABSENT : (result.getInt(1) == 0) ? Row.LOCKED : Row.FREE;
+				}
 			}
 			catch (SQLException ex) {
 				if (session.classify(ex) == SqlError.BLOCKED) {

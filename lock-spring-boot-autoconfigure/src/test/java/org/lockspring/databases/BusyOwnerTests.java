@@ -25,12 +25,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.databases.Callers.Caller;
+import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.RowCallbackHandler;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -71,6 +73,21 @@ class BusyOwnerTests {
 
 		MariaDb() {
 			super(Engine.MARIADB);
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mariadb")
+	class MariaDbWithMySqlDriver extends Contract {
+
+		MariaDbWithMySqlDriver() {
+			super(Engine.MARIADB);
+		}
+
+		@Override
+		DriverManagerDataSource createDatabase() {
+			return (DriverManagerDataSource) MariaDbServer.mysqlDriverDataSource();
 		}
 
 	}
@@ -251,7 +268,7 @@ class BusyOwnerTests {
 		}
 
 		private int fetchSize() {
-			return (this.engine == Engine.MYSQL) ? Integer.MIN_VALUE : 500;
+			return this.database.getUrl().startsWith("jdbc:mysql:") ? Integer.MIN_VALUE : 500;
 		}
 
 		/** No UPDATE statement, which would count as a claim. */

@@ -21,10 +21,12 @@ import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,6 +70,21 @@ class LostOwnerTests {
 
 		MariaDb() {
 			super(Engine.MARIADB);
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mariadb")
+	class MariaDbWithMySqlDriver extends InnoDb {
+
+		MariaDbWithMySqlDriver() {
+			super(Engine.MARIADB);
+		}
+
+		@Override
+		DriverManagerDataSource createDatabase() {
+			return (DriverManagerDataSource) MariaDbServer.mysqlDriverDataSource();
 		}
 
 	}

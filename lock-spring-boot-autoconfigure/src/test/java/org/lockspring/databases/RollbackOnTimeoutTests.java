@@ -49,6 +49,14 @@ class RollbackOnTimeoutTests {
 			super(Engine.MARIADB);
 		}
 
+		@Test
+		void innerTransactionKeepsItsWritesWithMySqlDriver() {
+			try (Instance instance = new Instance(Instance.pool(withUrl("jdbc:mysql://a/bank"), 4), "jdbc")) {
+				instance.methods().now(newKey(), () -> instance.methods().inNewTransaction(() -> instance.add(1, 1)));
+				assertThat(instance.balance(1)).isOne();
+			}
+		}
+
 	}
 
 	abstract static class Contract extends DatabaseFixture {

@@ -23,10 +23,12 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
+import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.PessimisticLockingFailureException;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -138,6 +140,21 @@ class SharedLeaseTests {
 				rival.commit();
 			}
 			assertThat(instance.balance(1)).isOne();
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mariadb")
+	class MariaDbWithMySqlDriver extends Contract {
+
+		MariaDbWithMySqlDriver() {
+			super(Engine.MARIADB);
+		}
+
+		@Override
+		DriverManagerDataSource createDatabase() {
+			return (DriverManagerDataSource) MariaDbServer.mysqlDriverDataSource();
 		}
 
 	}

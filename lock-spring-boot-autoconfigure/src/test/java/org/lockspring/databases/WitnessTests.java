@@ -20,6 +20,7 @@ import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.leader.LeaderElection;
+import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.ConcurrencyFailureException;
@@ -179,6 +180,31 @@ class WitnessTests {
 
 		MariaDb() {
 			super(Engine.MARIADB);
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mariadb")
+	class MariaDbWithMySqlDriver extends InnoDb {
+
+		MariaDbWithMySqlDriver() {
+			super(Engine.MARIADB);
+		}
+
+		@Override
+		DriverManagerDataSource createDatabase() {
+			return (DriverManagerDataSource) MariaDbServer.mysqlDriverDataSource();
+		}
+
+		@ParameterizedTest
+		@ValueSource(strings = { "useServerPrepStmts=true", "useCursorFetch=true&defaultFetchSize=10" })
+		void auditsCommitWithServerSideStatements(String options) {
+			Instance instance = closeAtTheEnd(
+					new Instance(Instance.pool(withUrl("jdbc:mysql://a/bank?" + options), 2), "memory"));
+			audit(instance, newKey());
+			audit(instance, newKey());
+			assertThat(instance.balance(1)).isEqualTo(2);
 		}
 
 	}
