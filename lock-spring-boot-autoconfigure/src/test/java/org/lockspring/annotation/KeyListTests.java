@@ -34,6 +34,8 @@ class KeyListTests {
 	private static final Method PLACE = ReflectionUtils.findMethod(Shop.class, "place", Basket.class, List.class,
 			List.class, String.class, long.class, long.class);
 
+	private static final String HEX = "T(java.util.HexFormat).of().formatHex";
+
 	private final LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
 
 	@ParameterizedTest
@@ -90,6 +92,27 @@ class KeyListTests {
 			""")
 	void concatenationWithAListIsAdvisedItsProjection(String key, String expected) {
 		assertThat(keys(lastQuoted(refusal(key, List.of())), List.of())).containsExactly(expected.split(" ", -1));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "#coupons", "#coupons.toArray()", "{#coupons, 'user:' + #user}", "#coupons[0]",
+			"{#coupons[0], #user}", "#coupons.!['coupon:' + #this]", "'coupon:' + #coupons[0]" })
+	void binaryIdIsRefusedAndAdvisedAnEncoding(String key) {
+		assertThat(refusal(key, List.of(new byte[] { 1, 2 }))).contains("not a single value", "byte[]", HEX)
+			.doesNotContain("projection");
+	}
+
+	@Test
+	void concatenationWithADeclaredBinaryIdIsAdvisedAnEncodingAtTheStart() {
+		Locks.application(BinaryKey.class)
+			.run((context) -> assertThat(context).getFailure().hasStackTraceContaining(HEX));
+	}
+
+	@Test
+	void encodedBinaryIdsAreOneKeyEach() {
+		assertThat(
+				keys("#coupons.!['coupon:' + " + HEX + "(#this)]", List.of(new byte[] { 1, 2 }, new byte[] { 2, 1 })))
+			.containsExactly("coupon:0102", "coupon:0201");
 	}
 
 	@Test
@@ -191,6 +214,14 @@ class KeyListTests {
 
 		@AliasFor(annotation = DistributedLock.class, attribute = "key")
 		String[] keys();
+
+	}
+
+	static class BinaryKey {
+
+		@DistributedLock(key = "'order:' + #id")
+		public void place(byte[] id) {
+		}
 
 	}
 

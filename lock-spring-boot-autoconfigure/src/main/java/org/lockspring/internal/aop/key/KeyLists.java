@@ -22,12 +22,15 @@ import org.springframework.util.ObjectUtils;
 /** Flattens the collections and arrays in a key, and says how to write one. */
 final class KeyLists {
 
+	static final String ENCODE_BYTES = "Encode the bytes as text, as in T(java.util.HexFormat).of().formatHex(#id)";
+
 	private KeyLists() {
 	}
 
+	/** A {@code byte[]} is one id: unrelated ids would share the locks of their bytes. */
 	@Contract("null -> false")
 	static boolean isList(@Nullable Object value) {
-		return value instanceof Collection<?> || ObjectUtils.isArray(value);
+		return value instanceof Collection<?> || (ObjectUtils.isArray(value) && !(value instanceof byte[]));
 	}
 
 	/**

@@ -122,7 +122,7 @@ public final class LockKeyCheck {
 		}
 		else if (!part.equals(key) && type != null && (type.isArray() || Collection.class.isAssignableFrom(type))) {
 			throw refuse("%s is not a single value: its type is %s".formatted(part.toStringAST(), type.getSimpleName()),
-					KeyLists.projection(key, part));
+					(type == byte[].class) ? KeyLists.ENCODE_BYTES : KeyLists.projection(key, part));
 		}
 	}
 

@@ -191,7 +191,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 		}
 		try {
 			Object value = this.expression.getValue(state(call));
-			return keys(KeyLists.isList(value) ? KeyLists.elements(value, this::source) : value);
+			return KeyLists.isList(value) ? keys(KeyLists.elements(value, this::source)) : List.of(key(value, "it"));
 		}
 		catch (InvalidLockDefinitionException ex) {
 			throw ex; // an empty part, with lock.on-mistake=fail
@@ -282,8 +282,9 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 	static String text(@Nullable Object value, String subject) {
 		if (value instanceof Collection<?> || value instanceof Map<?, ?> || value instanceof Optional<?>
 				|| ObjectUtils.isArray(value)) {
-			throw new LockKeyException(
-					subject + " is not a single value: its type is " + ObjectUtils.nullSafeClassName(value));
+			String type = (value instanceof byte[]) ? "byte[]. " + KeyLists.ENCODE_BYTES
+					: ObjectUtils.nullSafeClassName(value);
+			throw new LockKeyException(subject + " is not a single value: its type is " + type);
 		}
 		return LockRequest.keyOf(value, subject);
 	}
