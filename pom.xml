@@ -542,7 +542,7 @@
 							<quiet>true</quiet>
 							<!-- Only Spring calls them -->
 							<sourceFileExcludes>**/*AutoConfiguration.java</sourceFileExcludes>
-							<excludePackageNames>org.lockspring.internal:org.lockspring.internal.*</excludePackageNames>
+							<excludePackageNames>*.internal:*.internal.*</excludePackageNames>
 						</configuration>
 						<executions>
 							<execution>

@@ -772,8 +772,8 @@
 				<pitest.version>1.30.2</pitest.version>
 				<pitest-junit5.version>1.2.3</pitest-junit5.version>
 				<!-- Properties, so that the command line can select a slice -->
-				<targetClasses>org.lockspring.core.*,org.lockspring.internal.base.line.*,org.lockspring.transaction.*,org.lockspring.once.*</targetClasses>
-				<targetTests>org.lockspring.core.*Tests,org.lockspring.internal.base.line.*Tests,org.lockspring.transaction.*Tests,org.lockspring.once.*Tests,*.H2WorkOnceTests,*.H2TransactionLocksTests,*.RequiresFencingTokenTests</targetTests>
+				<targetClasses>org.lockspring.core.*,org.lockspring.transaction.*,org.lockspring.once.*</targetClasses>
+				<targetTests>org.lockspring.core.*Tests,org.lockspring.transaction.*Tests,org.lockspring.once.*Tests,*.H2WorkOnceTests,*.H2TransactionLocksTests,*.RequiresFencingTokenTests</targetTests>
 				<threads>3</threads>
 				<!-- A test is slow in a new JVM, and PIT counts a timeout as a detected mutant -->
 				<timeoutConstant>20000</timeoutConstant>

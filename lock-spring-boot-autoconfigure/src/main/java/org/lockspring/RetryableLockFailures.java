@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.fencing.internal.TransactionConflict;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 

@@ -46,10 +46,10 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
-import org.lockspring.internal.base.thread.LibraryTimer;
+import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;

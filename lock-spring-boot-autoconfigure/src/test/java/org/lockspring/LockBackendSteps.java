@@ -31,7 +31,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * The words in which {@link LockBackendContract} is written, and what a store may adjust.
  */
-abstract class LockBackendSteps {
+public abstract class LockBackendSteps {
 
 	static final Duration LONG = LongTtl.VALUE;
 

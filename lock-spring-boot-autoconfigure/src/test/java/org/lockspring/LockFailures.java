@@ -9,8 +9,8 @@ import java.util.concurrent.ExecutionException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.report.AlreadyLogged;
-import org.lockspring.internal.base.transaction.TransactionConflictException;
+import org.lockspring.internal.report.AlreadyLogged;
+import org.lockspring.transaction.internal.TransactionConflictException;
 import org.mybatis.spring.MyBatisSystemException;
 
 import org.springframework.dao.CannotAcquireLockException;

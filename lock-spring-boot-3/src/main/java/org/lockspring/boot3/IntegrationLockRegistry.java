@@ -7,7 +7,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.LockRegistry;
-import org.lockspring.internal.adapter.LockAdapter;
+import org.lockspring.core.internal.hook.LockAdapter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.integration.support.locks.RenewableLockRegistry;

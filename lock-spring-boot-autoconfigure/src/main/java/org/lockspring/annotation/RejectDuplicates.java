@@ -6,8 +6,8 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-import org.lockspring.internal.aop.key.LockedMethodHints;
-import org.lockspring.internal.base.gate.DeclaresGate;
+import org.lockspring.annotation.internal.method.LockedMethodHints;
+import org.lockspring.internal.DeclaresGate;
 
 import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;

@@ -7,7 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 import org.lockspring.LockMode;
-import org.lockspring.internal.aop.key.LockedMethodHints;
+import org.lockspring.annotation.internal.method.LockedMethodHints;
+
 import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;
 

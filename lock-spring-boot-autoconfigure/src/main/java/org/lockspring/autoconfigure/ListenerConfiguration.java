@@ -1,8 +1,9 @@
 package org.lockspring.autoconfigure;
 
-import org.lockspring.internal.listener.jms.JmsProtection;
-import org.lockspring.internal.listener.kafka.KafkaProtection;
-import org.lockspring.internal.listener.rabbit.RabbitProtection;
+import org.lockspring.autoconfigure.internal.annotation.JmsProtection;
+import org.lockspring.autoconfigure.internal.annotation.KafkaProtection;
+import org.lockspring.autoconfigure.internal.annotation.RabbitProtection;
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.annotation.Import;

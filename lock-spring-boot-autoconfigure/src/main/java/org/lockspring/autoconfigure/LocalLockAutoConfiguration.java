@@ -1,12 +1,14 @@
 package org.lockspring.autoconfigure;
 
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.core.LockBackends;
-import org.lockspring.core.LostCounterRepair;
+import org.lockspring.core.internal.lease.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.memory.MemoryLockBackend;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

@@ -2,8 +2,9 @@ package org.lockspring.autoconfigure;
 
 import java.util.Set;
 
-import org.lockspring.actuate.LocksEndpoint;
+import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.autoconfigure.internal.boot.BootSpecific;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;

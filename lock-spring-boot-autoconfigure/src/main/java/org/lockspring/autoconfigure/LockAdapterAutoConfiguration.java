@@ -3,6 +3,9 @@ package org.lockspring.autoconfigure;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
+import org.lockspring.autoconfigure.internal.LockProperties;
+import org.lockspring.autoconfigure.internal.boot.BootSpecific;
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.core.LockOperations;
 import org.lockspring.shedlock.ShedLockProvider;
 

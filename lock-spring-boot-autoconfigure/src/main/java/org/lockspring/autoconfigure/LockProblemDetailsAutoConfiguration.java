@@ -2,10 +2,13 @@ package org.lockspring.autoconfigure;
 
 import java.util.List;
 
-import org.lockspring.internal.http.BusyResponseResolver;
-import org.lockspring.internal.http.ReactiveBusyResponses;
-import org.lockspring.web.LockExceptionResolver;
-import org.lockspring.web.ReactiveLockExceptionHandler;
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
+import org.lockspring.web.internal.BusyResponseResolver;
+import org.lockspring.web.internal.LockExceptionResolver;
+import org.lockspring.web.internal.ReactiveBusyResponses;
+import org.lockspring.web.internal.ReactiveLockExceptionHandler;
+import reactor.core.publisher.Mono;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ObjectProvider;
@@ -21,7 +24,6 @@ import org.springframework.util.ClassUtils;
 import org.springframework.web.server.WebExceptionHandler;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
-import reactor.core.publisher.Mono;
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration

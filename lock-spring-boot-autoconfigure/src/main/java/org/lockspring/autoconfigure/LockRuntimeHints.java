@@ -4,11 +4,11 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.RetryableLockFailures;
+import org.lockspring.autoconfigure.internal.check.HttpClientCheck;
 import org.lockspring.backend.TransactionLocks;
-import org.lockspring.internal.base.jdbc.DriverSessions;
-import org.lockspring.internal.base.jdbc.Routing;
-import org.lockspring.internal.base.reflection.PrivateMember;
-import org.lockspring.internal.check.HttpClientCheck;
+import org.lockspring.internal.PrivateMember;
+import org.lockspring.jdbc.internal.DriverSessions;
+import org.lockspring.jdbc.internal.Routing;
 
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aot.hint.ExecutableMode;
@@ -70,7 +70,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 		reflection.registerTypeIfPresent(classLoader,
 				"org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler",
 				MemberCategory.INVOKE_PUBLIC_METHODS);
-		reflection.registerTypeIfPresent(classLoader, "org.lockspring.internal.aop.order.PostAuthorization$Samples",
+		reflection.registerTypeIfPresent(classLoader,
+				"org.lockspring.annotation.internal.call.PostAuthorization$Samples",
 				MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerType(TransactionLocks.Section.class, MemberCategory.INVOKE_PUBLIC_METHODS);
 		reflection.registerTypeIfPresent(classLoader, Routing.DYNAMIC_ROUTER,

@@ -1,9 +1,10 @@
 package org.lockspring.autoconfigure;
 
 import jakarta.servlet.Filter;
-import org.lockspring.internal.submission.ReactiveSubmissions;
-import org.lockspring.internal.submission.ServletBodyFilter;
-import org.lockspring.internal.submission.SubmissionRules;
+import org.lockspring.autoconfigure.internal.LockDuplicatesProperties;
+import org.lockspring.web.internal.submission.ReactiveSubmissions;
+import org.lockspring.web.internal.submission.ServletBodyFilter;
+import org.lockspring.web.internal.submission.SubmissionRules;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

@@ -1,6 +1,9 @@
 package org.lockspring.autoconfigure;
 
-import org.lockspring.internal.check.HttpClientCheck;
+import org.lockspring.autoconfigure.internal.LockProperties;
+import org.lockspring.autoconfigure.internal.boot.BootSpecific;
+import org.lockspring.autoconfigure.internal.check.HttpClientCheck;
+import org.lockspring.autoconfigure.internal.condition.OnListCondition;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;

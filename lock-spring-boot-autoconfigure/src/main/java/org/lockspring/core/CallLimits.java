@@ -40,7 +40,7 @@ public record CallLimits(int maxKeys, int maxKeyLength) {
 	}
 
 	/** Refuse a call before it has acquired anything. */
-	void check(List<LockRequest> requests) {
+	public void check(List<LockRequest> requests) {
 		if (requests.isEmpty()) {
 			throw new LockKeyException("executeAll was called without a lock request. Pass at least one, or run the "
 					+ "code directly if there is nothing to lock");

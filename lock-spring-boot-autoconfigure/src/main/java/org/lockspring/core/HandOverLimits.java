@@ -2,7 +2,7 @@ package org.lockspring.core;
 
 import java.time.Duration;
 
-import org.lockspring.internal.base.line.Limits;
+import org.lockspring.core.internal.queue.Limits;
 
 /**
  * Limits for the hand-over of a lock within one process while other processes wait.

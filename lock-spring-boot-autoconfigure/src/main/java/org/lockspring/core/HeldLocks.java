@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.backend.StoredNames;
-import org.lockspring.fencing.StoredOwner;
+import org.lockspring.backend.internal.StoredNames;
+import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.Owners;
+import org.lockspring.fencing.internal.StoredOwner;
 
 /**
  * The locks of one namespace that all instances hold, read from the stores. Locks that

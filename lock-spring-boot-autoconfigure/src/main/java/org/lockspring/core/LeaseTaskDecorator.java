@@ -8,6 +8,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.lockspring.CurrentLock;
+import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.core.internal.section.LockedSection;
+import org.lockspring.core.internal.section.NestedScopes;
+
 import org.springframework.core.task.TaskDecorator;
 
 /**

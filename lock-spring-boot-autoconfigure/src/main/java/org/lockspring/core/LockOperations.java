@@ -16,8 +16,9 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.core.internal.hook.Permits;
+import org.lockspring.core.internal.section.TriedCallback;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.name.Permits;
 
 /**
  * Runs code under a distributed lock. {@link LockTemplate} implements this interface, and

@@ -17,6 +17,8 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.section.LeaseHandle;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**

@@ -4,6 +4,8 @@ import java.time.Duration;
 
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.queue.Owners;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**

@@ -9,11 +9,16 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.base.failure.RefusalTranslator;
+import org.lockspring.core.internal.section.ReactiveHold;
+import org.lockspring.core.internal.section.ReactiveLeases;
+import org.lockspring.core.internal.section.SectionRequest;
+import org.lockspring.core.internal.section.Sections;
+import org.lockspring.internal.RefusalTranslator;
 import org.reactivestreams.Publisher;
-import org.springframework.aop.framework.AopInfrastructureBean;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
  * Runs reactive chains under a lock. Each subscription acquires the lock for itself. It

@@ -12,10 +12,12 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
+import org.lockspring.core.internal.hook.LeaseGroup;
+import org.lockspring.core.internal.section.LockedSection;
+import org.lockspring.core.internal.section.SenderLease;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.keys.LeaseGroup;
-import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.util.Assert;

@@ -14,7 +14,7 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Assumption;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.Timeouts;
 
 import org.springframework.core.NestedExceptionUtils;
 

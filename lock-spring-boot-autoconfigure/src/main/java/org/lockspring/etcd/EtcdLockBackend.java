@@ -28,9 +28,10 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;

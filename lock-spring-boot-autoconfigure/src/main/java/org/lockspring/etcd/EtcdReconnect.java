@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import io.etcd.jetcd.Client;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.PrivateMember;
 
 /**
  * Makes a client without a usable connection start over. gRPC has no timeout for its

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.Timeouts;
 
 import org.springframework.core.NestedExceptionUtils;
 

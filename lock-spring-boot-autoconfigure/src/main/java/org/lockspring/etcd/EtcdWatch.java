@@ -11,7 +11,7 @@ import io.etcd.jetcd.watch.WatchResponse;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.base.thread.LibraryTimer;
+import org.lockspring.internal.LibraryTimer;
 
 /**
  * Watches one key for its deletion. After a lost connection, the client continues the

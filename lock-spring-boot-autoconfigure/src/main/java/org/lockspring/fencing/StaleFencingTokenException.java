@@ -1,5 +1,7 @@
 package org.lockspring.fencing;
 
+import org.lockspring.fencing.internal.TokenLimit;
+
 /**
  * Thrown when a guard refuses a fencing token. Usually, the guard has accepted a newer
  * token: the caller's lease has ended, and another caller has acquired the lock. A guard

@@ -1,14 +1,15 @@
 package org.lockspring.flyway;
 
-import org.flywaydb.core.api.migration.BaseJavaMigration;
-import org.flywaydb.core.api.migration.Context;
-import org.lockspring.internal.base.jdbc.TableLookup;
-import org.lockspring.sql.LockTables;
-import org.lockspring.sql.SqlDatabase;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+
+import org.flywaydb.core.api.migration.BaseJavaMigration;
+import org.flywaydb.core.api.migration.Context;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.internal.TableLookup;
 
 /**
  * Creates the library's tables with Flyway. Extend it in the package of your migrations,

@@ -1,6 +1,5 @@
 /**
- * Nothing below this package is API: it can change in any version. The packages in
- * {@code base} lie under the engine, and all others above it.
+ * The library's threads and timers, and small types that several features share.
  */
 @NullMarked
 package org.lockspring.internal;

@@ -21,9 +21,9 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.core.internal.hook.LeaderKeys;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.lease.LeaderKeys;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ApplicationEventPublisher;

@@ -3,7 +3,7 @@ package org.lockspring.leader;
 import java.time.Duration;
 import java.util.concurrent.Future;
 
-import org.lockspring.internal.base.thread.LibraryTimer;
+import org.lockspring.internal.LibraryTimer;
 
 /**
  * The timer of an election. It must use the same clock as the template, so tests replace

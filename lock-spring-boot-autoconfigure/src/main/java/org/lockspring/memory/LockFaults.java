@@ -11,13 +11,14 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**

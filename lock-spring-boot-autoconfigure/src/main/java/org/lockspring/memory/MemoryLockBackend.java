@@ -21,7 +21,8 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.fencing.TokenLimit;
+import org.lockspring.fencing.internal.TokenLimit;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**

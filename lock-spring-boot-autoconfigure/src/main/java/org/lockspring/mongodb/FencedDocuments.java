@@ -9,6 +9,8 @@ import org.lockspring.CurrentLock;
 import org.lockspring.TrackedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.mongodb.internal.FenceCollection;
+
 import org.springframework.data.mongodb.core.FindAndModifyOptions;
 import org.springframework.data.mongodb.core.MongoOperations;
 import org.springframework.data.mongodb.core.query.Criteria;

@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import com.mongodb.MongoException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.mongodb.internal.MongoFailure;
 
 /** Sends the requests of the backend, and translates the driver's exceptions. */
 final class LockRequests {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.internal.base.report.TerminationObserver;
+import org.lockspring.internal.report.TerminationObserver;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 

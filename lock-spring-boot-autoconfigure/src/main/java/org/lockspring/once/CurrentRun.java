@@ -2,7 +2,7 @@ package org.lockspring.once;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
-import org.lockspring.core.MethodCallback;
+import org.lockspring.core.internal.section.MethodCallback;
 
 /**
  * Tells a method with {@code @DistributedLock(once = ...)} which period it serves. The

@@ -9,7 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RunStore;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
+import org.lockspring.once.internal.RunPeriods;
 
 /**
  * Remembers when an instance with a job has started for the first time. The start of this

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 import org.lockspring.backend.RunStore;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 
 /**
  * Finds the runs that an application has left behind under another name.

@@ -19,6 +19,7 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.once.internal.RunPeriods;
 
 /**
  * Records each period of one scheduled job that has ended without a run. Every instance

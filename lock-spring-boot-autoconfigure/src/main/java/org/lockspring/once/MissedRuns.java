@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.internal.base.thread.LibraryThreads;
+import org.lockspring.internal.LibraryThreads;
 
 /**
  * Looks for missed periods in the background, whenever a period ends.

@@ -1,5 +1,7 @@
 package org.lockspring.once;
 
+import org.lockspring.once.internal.RunPeriods;
+
 /**
  * How the work of one method is done once.
  *

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 import org.lockspring.backend.StoredRun;
+import org.lockspring.once.internal.RunPeriods;
 
 /**
  * Decides which period of the present schedule a stored run counts for. The run may stem

@@ -11,6 +11,7 @@ import java.util.function.BiPredicate;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.once.internal.RunPeriods;
 
 /**
  * Tells which periods of a job are settled: done, begun for good, or missed.

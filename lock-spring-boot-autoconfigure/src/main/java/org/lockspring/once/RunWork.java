@@ -5,9 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.backend.TransactionLocks;
-import org.lockspring.core.MethodCallback;
+import org.lockspring.core.internal.section.MethodCallback;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.work.DeniableWork;
+import org.lockspring.once.internal.DeniableWork;
 
 /**
  * The work of one run.

@@ -9,10 +9,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 import io.r2dbc.spi.R2dbcTransientException;
-import org.lockspring.internal.base.cleanup.CleanupTarget;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlSession;
 import org.lockspring.sql.SqlText;
+import org.lockspring.sql.internal.CleanupTarget;
 import reactor.core.publisher.Mono;
 
 /**

@@ -17,15 +17,16 @@ import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.core.ReactiveLockTemplate;
-import org.lockspring.internal.base.work.WatchedCommits;
+import org.lockspring.transaction.internal.WatchedCommits;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.GenericReactiveTransaction;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 
 /**
  * Fences the reactive transactions that begin under a lock in CORRECTNESS.

@@ -13,17 +13,18 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.internal.base.thread.Memo;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.Memo;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
 import org.springframework.r2dbc.core.binding.BindMarkersFactory;
 import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver;
 import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver.NoBindMarkersFactoryException;
-import reactor.core.publisher.Mono;
 
 /**
  * Lends connections, and finds the dialect of each, since a routing factory has several

@@ -10,12 +10,15 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.core.ReactiveParticipant;
+import org.lockspring.core.internal.hook.ReactiveParticipant;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.transaction.TransactionReports;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.transaction.internal.TransactionReports;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
@@ -24,8 +27,6 @@ import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 
 /**
  * Keeps a lock that is acquired inside a reactive transaction until that transaction

@@ -19,17 +19,18 @@ import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
 import io.r2dbc.spi.Statement;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.base.failure.ConnectionErrors;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlSession;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
-import org.springframework.r2dbc.core.binding.BindMarkers;
-import org.springframework.r2dbc.core.binding.BindMarkersFactory;
+import org.lockspring.sql.internal.ConnectionErrors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+
+import org.springframework.r2dbc.core.binding.BindMarkers;
+import org.springframework.r2dbc.core.binding.BindMarkersFactory;
 
 /** Runs statements in the syntax of {@link SqlText} on one connection. */
 record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFactory markers) {

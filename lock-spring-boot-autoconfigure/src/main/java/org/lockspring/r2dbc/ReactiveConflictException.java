@@ -2,7 +2,7 @@ package org.lockspring.r2dbc;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.fencing.internal.TransactionConflict;
 
 /** The {@link TransactionConflict} of a reactive transaction. */
 final class ReactiveConflictException extends LockUnavailableException implements TransactionConflict {

@@ -3,8 +3,8 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.Properties;
 
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 
 /** Warns before the counters of old keys have filled Redis. */
 final class RedisMemory {

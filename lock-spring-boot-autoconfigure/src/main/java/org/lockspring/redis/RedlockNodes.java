@@ -26,9 +26,9 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.internal.base.report.OutageLog;
-import org.lockspring.internal.base.thread.LibraryTimer;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.report.OutageLog;
 import org.lockspring.redis.RedlockNode.Connection;
 
 import org.springframework.core.NestedExceptionUtils;

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.Timeouts;
 
 /**
  * One request to several servers in parallel. A server agrees with a positive answer,

@@ -12,8 +12,9 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.core.LockOperations;
-import org.lockspring.internal.adapter.LockAdapter;
+import org.lockspring.core.internal.hook.LockAdapter;
 import org.lockspring.shedlock.ShedLockProvider.LeaseLock;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**

@@ -15,7 +15,8 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
-import org.lockspring.internal.adapter.LockAdapter;
+import org.lockspring.core.internal.hook.LockAdapter;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**

@@ -1,7 +1,7 @@
 package org.lockspring.sql;
 
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Risk;
 
 /**
  * A reason why a server may not behave as its dialect expects.

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.thread.Memo;
+import org.lockspring.internal.Memo;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;

@@ -14,7 +14,8 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
 import org.lockspring.core.ManagedLease;
-import org.lockspring.internal.base.work.SoleTransaction;
+import org.lockspring.transaction.internal.SoleTransaction;
+import org.lockspring.transaction.internal.fence.TransactionScope;
 
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;

@@ -11,8 +11,8 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
-import org.lockspring.internal.base.thread.LibraryTimer;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.Timeouts;
 
 import org.springframework.util.function.ThrowingSupplier;
 

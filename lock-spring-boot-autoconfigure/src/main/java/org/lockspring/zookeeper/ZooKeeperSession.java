@@ -26,8 +26,8 @@ import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.StoredLock;
-import org.lockspring.internal.base.thread.LibraryTimer;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.LibraryTimer;
+import org.lockspring.internal.Timeouts;
 
 /**
  * One session of ZooKeeper's client. Its nodes end with it. ZooKeeper carries out the

@@ -16,11 +16,12 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
+import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
-import org.lockspring.assumption.StoreProbe;
 import org.lockspring.assumption.UnmetAssumptions;
+import org.lockspring.assumption.internal.StoreProbe;
 import org.lockspring.backend.Assumption;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LockBackends;
@@ -29,6 +30,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.once.LockRuns;
 import org.lockspring.testing.LongTtl;
+
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.Show;
 

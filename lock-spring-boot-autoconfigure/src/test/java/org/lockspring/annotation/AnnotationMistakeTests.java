@@ -12,13 +12,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.annotation.internal.method.LockKeyExpression;
+import org.lockspring.annotation.internal.method.LockedMethods;
+import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.assumption.LockAssumptions.Result;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
 import org.lockspring.core.LockSettings;
-import org.lockspring.internal.aop.key.LockKeyExpression;
-import org.lockspring.internal.aop.method.LockedMethods;
-import org.lockspring.internal.aop.method.PlannedLock;
+
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;

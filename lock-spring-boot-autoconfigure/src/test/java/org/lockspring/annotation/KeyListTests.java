@@ -15,9 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockKeyException;
+import org.lockspring.annotation.internal.method.LockKeyExpression;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.OnMistake;
-import org.lockspring.internal.aop.key.LockKeyExpression;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.annotation.AliasFor;

@@ -5,7 +5,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.internal.aop.method.LockDeclarations;
+import org.lockspring.annotation.internal.method.LockDeclarations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

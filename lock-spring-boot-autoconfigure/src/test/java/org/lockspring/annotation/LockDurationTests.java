@@ -10,8 +10,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.core.LockSettings;
-import org.lockspring.internal.aop.method.PlannedLock;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;

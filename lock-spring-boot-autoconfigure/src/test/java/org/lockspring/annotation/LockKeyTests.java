@@ -15,8 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
-import org.lockspring.internal.aop.key.LockKeyExpression;
-import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.annotation.internal.method.LockKeyExpression;
+import org.lockspring.internal.report.Reporter;
+
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.util.ReflectionUtils;
 

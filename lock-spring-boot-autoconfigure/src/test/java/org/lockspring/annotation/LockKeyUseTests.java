@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockNotAcquiredException;
+import org.lockspring.autoconfigure.internal.annotation.DistributedLockBeanPostProcessor;
+import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 
 import org.springframework.context.annotation.AdviceMode;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;

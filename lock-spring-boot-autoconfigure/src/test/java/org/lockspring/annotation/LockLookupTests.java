@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
-import org.lockspring.internal.aop.method.LockDeclarations;
+import org.lockspring.annotation.internal.method.LockDeclarations;
 
 import org.springframework.aop.framework.AopContext;
 import org.springframework.aop.support.AopUtils;

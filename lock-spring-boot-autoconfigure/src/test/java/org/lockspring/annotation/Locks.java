@@ -3,10 +3,10 @@ package org.lockspring.annotation;
 import java.util.List;
 
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.annotation.internal.method.LockedMethods;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
-import org.lockspring.internal.aop.method.LockedMethods;
-import org.lockspring.internal.submission.SubmissionPlanner;
+import org.lockspring.web.internal.submission.SubmissionPlanner;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -23,12 +23,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 /**
  * Creates applications with locks.
  */
-final class Locks {
+public final class Locks {
 
 	private Locks() {
 	}
 
-	static ApplicationContextRunner application(Class<?>... beans) {
+	public static ApplicationContextRunner application(Class<?>... beans) {
 		ApplicationContextRunner runner = new ApplicationContextRunner()
 			.withConfiguration(
 					AutoConfigurations.of(AopAutoConfiguration.class, PropertyPlaceholderAutoConfiguration.class,
@@ -47,7 +47,7 @@ final class Locks {
 	}
 
 	/** Return the exception that stopped the application. */
-	static InvalidLockDefinitionException refusal(ApplicationContextAssertProvider<?> context) {
+	public static InvalidLockDefinitionException refusal(ApplicationContextAssertProvider<?> context) {
 		assertThat(context.getStartupFailure()).isNotNull();
 		Throwable failure = context.getStartupFailure();
 		while (failure != null && !(failure instanceof InvalidLockDefinitionException)) {

@@ -19,7 +19,7 @@ import org.lockspring.memory.MemoryLockBackend;
 /**
  * A real store that remembers what it was asked, in order.
  */
-class RecordingBackend implements LockBackend {
+public class RecordingBackend implements LockBackend {
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
@@ -84,7 +84,7 @@ class RecordingBackend implements LockBackend {
 	}
 
 	/** Return the keys that were granted. */
-	List<String> acquired() {
+	public List<String> acquired() {
 		return this.events.stream()
 			.filter((event) -> event.startsWith("acquired "))
 			.map((event) -> event.substring("acquired ".length()))

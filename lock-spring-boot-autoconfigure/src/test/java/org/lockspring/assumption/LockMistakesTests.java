@@ -4,8 +4,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;

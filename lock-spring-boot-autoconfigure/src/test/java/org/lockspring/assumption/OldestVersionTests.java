@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.lockspring.internal.base.report.OldestVersion;
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.OldestVersion;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.beans.factory.support.StaticListableBeanFactory;

@@ -17,9 +17,9 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.internal.base.report.Report;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.mockito.Mockito;
 
 import org.springframework.beans.factory.BeanFactory;

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.assumption.LockMistakes;
+import org.lockspring.autoconfigure.internal.condition.ConditionInputs;
 import org.lockspring.manual.Manual;
 
 import org.springframework.aot.generate.ClassNameGenerator;
@@ -150,7 +151,7 @@ class ChangedAfterBuildTests {
 			.orShould()
 			.beAssignableTo(OnPropertyListCondition.class)
 			.check(new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
-				.importPackages("org.lockspring.autoconfigure", "org.lockspring.internal.boot4"));
+				.importPackages("org.lockspring.autoconfigure", "org.lockspring.autoconfigure.internal.boot4"));
 	}
 
 	private record Build(Class<?> initializer, String source) {

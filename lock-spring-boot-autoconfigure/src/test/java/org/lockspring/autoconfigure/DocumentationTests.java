@@ -27,7 +27,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
-import org.lockspring.internal.base.report.Risk;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.manual.Manual;
 
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;

@@ -24,7 +24,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.actuate.LockHealthIndicator;
-import org.lockspring.actuate.LocksEndpoint;
+import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;

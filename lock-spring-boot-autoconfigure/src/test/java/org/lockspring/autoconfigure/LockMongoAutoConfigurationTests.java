@@ -24,7 +24,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
-import org.lockspring.mongodb.MongoFencingGuard;
+import org.lockspring.mongodb.internal.MongoFencingGuard;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
 import org.lockspring.testing.FreePorts;
@@ -32,6 +32,7 @@ import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;

@@ -21,10 +21,12 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.autoconfigure.internal.store.RedlockConfigurationTests;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.FreePorts;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;

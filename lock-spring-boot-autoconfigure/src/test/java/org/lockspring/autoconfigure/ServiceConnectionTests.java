@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.autoconfigure.internal.boot.BootVersion;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.UsesServer;

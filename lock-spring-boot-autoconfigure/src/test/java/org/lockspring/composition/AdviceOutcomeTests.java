@@ -31,7 +31,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.backend.RunStore;
-import org.lockspring.jdbc.JdbcRunStore;
+import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.PausingCache;

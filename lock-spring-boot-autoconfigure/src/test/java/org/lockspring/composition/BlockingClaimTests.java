@@ -15,8 +15,8 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.SqlServers;
-import org.lockspring.transaction.DeferredRelease;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;

@@ -24,7 +24,7 @@ import org.lockspring.LockRetryPredicate;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.failure.TransactionConflict;
+import org.lockspring.fencing.internal.TransactionConflict;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.SqlServers;

@@ -39,8 +39,8 @@ import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.transaction.DeferredRelease;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Mono;
 
 import org.springframework.beans.factory.BeanFactory;

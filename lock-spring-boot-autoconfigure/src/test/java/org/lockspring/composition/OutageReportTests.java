@@ -19,7 +19,7 @@ import org.lockspring.core.LockRegistry;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
@@ -22,16 +23,13 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-import org.lockspring.internal.base.line.LockLine;
-
 /**
  * Loads the engine and its state machine once more, with a {@link PlantedDefect}. The
  * changed classes are compiled into memory.
  */
 final class DefectiveClasses extends ClassLoader {
 
-	private static final List<String> PACKAGES = List.of(LockLine.class.getPackageName(),
-			LockLines.class.getPackageName());
+	private static final String ENGINE = "org.lockspring.core";
 
 	private static final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 
@@ -58,12 +56,12 @@ final class DefectiveClasses extends ClassLoader {
 		}
 	}
 
-	private static Path file(String type) {
-		return PACKAGES.stream()
-			.map((name) -> Path.of("src/main/java", name.replace('.', '/'), type + ".java"))
-			.filter(Files::exists)
-			.findFirst()
-			.orElseThrow(() -> new IllegalStateException("There is no type " + type));
+	private static Path file(String type) throws IOException {
+		try (Stream<Path> files = Files.walk(Path.of("src/main/java", ENGINE.replace('.', '/')))) {
+			return files.filter((file) -> file.endsWith(type + ".java"))
+				.findFirst()
+				.orElseThrow(() -> new IllegalStateException("There is no type " + type));
+		}
 	}
 
 	private static JavaFileObject source(Path file, String text) {
@@ -85,7 +83,7 @@ final class DefectiveClasses extends ClassLoader {
 
 	@Override
 	protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-		if (PACKAGES.stream().noneMatch((each) -> name.startsWith(each + "."))) {
+		if (!name.startsWith(ENGINE + ".")) {
 			return super.loadClass(name, resolve);
 		}
 		synchronized (getClassLoadingLock(name)) {

@@ -27,7 +27,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
-import org.lockspring.internal.base.line.Lines;
+import org.lockspring.core.internal.queue.Lines;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 

@@ -12,7 +12,9 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.memory.MemoryLockBackend;
+
 import org.springframework.util.Assert;
 
 import static org.assertj.core.api.Assertions.assertThat;

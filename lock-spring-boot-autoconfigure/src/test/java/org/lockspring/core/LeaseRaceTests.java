@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.core.internal.queue.SystemScheduler;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;

@@ -10,15 +10,18 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongFunction;
 
+import org.lockspring.core.internal.queue.SimulatedStore;
+import org.lockspring.core.internal.queue.SimulationHistory;
+
 /**
  * One simulated run: a store, up to four processes that want the same lock, and a network
- * between them. The processes run the real engine, from {@link Sections} down to the
+ * between them. The processes run the real engine, from {@code Sections} down to the
  * interface of the backend. Time is a number of nanoseconds, and one seed determines
  * everything that happens.
  */
-final class LockSimulation {
+public final class LockSimulation {
 
-	static final long MILLIS = 1_000_000;
+	public static final long MILLIS = 1_000_000;
 
 	/** A run ends long before, unless two parts of it answer each other forever. */
 	private static final int MAX_ACTIONS = 2_000_000;
@@ -33,19 +36,19 @@ final class LockSimulation {
 	private final List<SimulatedProcess> processes = new ArrayList<>();
 
 	/** For the origins of the clocks, which must not influence a run. */
-	final SplittableRandom origins;
+	public final SplittableRandom origins;
 
-	final SimulationHistory history;
+	public final SimulationHistory history;
 
-	final SimulationConditions conditions;
+	public final SimulationConditions conditions;
 
-	final SimulatedNetwork network;
+	public final SimulatedNetwork network;
 
 	final SimulatedStore store;
 
-	final SimulationRules rules;
+	public final SimulationRules rules;
 
-	final Set<String> transitions = new HashSet<>();
+	public final Set<String> transitions = new HashSet<>();
 
 	private long now;
 
@@ -105,24 +108,24 @@ final class LockSimulation {
 					rule, this.history));
 	}
 
-	long now() {
+	public long now() {
 		return this.now;
 	}
 
 	/** Do something after a number of nanoseconds. */
-	void after(long delay, Runnable task) {
+	public void after(long delay, Runnable task) {
 		this.actions.add(new Action(this.now + delay, this.count++, task));
 	}
 
-	boolean chance(double probability) {
+	public boolean chance(double probability) {
 		return this.random.nextDouble() < probability;
 	}
 
-	long between(long min, long max) {
+	public long between(long min, long max) {
 		return min + (long) (this.random.nextDouble() * (max - min));
 	}
 
-	double random() {
+	public double random() {
 		return this.random.nextDouble();
 	}
 

@@ -10,6 +10,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
+import org.lockspring.core.internal.section.BlockedCaller;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**

@@ -12,11 +12,12 @@ import org.lockspring.LockHolder;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
-import org.lockspring.internal.base.line.Caller;
-import org.lockspring.internal.base.line.Effect;
-import org.lockspring.internal.base.line.Event;
-import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.Rules;
+import org.lockspring.core.internal.queue.Caller;
+import org.lockspring.core.internal.queue.Effect;
+import org.lockspring.core.internal.queue.Event;
+import org.lockspring.core.internal.queue.LockLine;
+import org.lockspring.core.internal.queue.Owners;
+import org.lockspring.core.internal.queue.Rules;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 

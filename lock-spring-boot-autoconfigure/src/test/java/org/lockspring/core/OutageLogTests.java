@@ -14,7 +14,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.internal.base.report.AlreadyLogged;
+import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.testing.LongTtl;
 import reactor.core.publisher.Mono;
 

@@ -15,7 +15,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.internal.base.thread.RenewalThreads;
+import org.lockspring.core.internal.lease.LeaseReports;
+import org.lockspring.internal.RenewalThreads;
 import org.lockspring.memory.MemoryLockBackend;
 
 import static org.assertj.core.api.Assertions.assertThat;

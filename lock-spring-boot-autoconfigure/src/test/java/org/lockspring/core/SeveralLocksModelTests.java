@@ -15,6 +15,11 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.section.AsyncCaller;
+import org.lockspring.core.internal.section.LockedSection;
+import org.lockspring.core.internal.section.PendingSection;
+import org.lockspring.core.internal.section.SectionRequest;
+import org.lockspring.core.internal.section.Sections;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 

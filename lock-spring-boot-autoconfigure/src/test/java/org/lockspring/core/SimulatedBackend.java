@@ -15,9 +15,10 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.core.internal.queue.SimulatedStore;
 
 /** The client of one process, which reaches the store over the simulated network. */
-record SimulatedBackend(LockSimulation simulation, SimulatedProcess process) implements LockBackend {
+public record SimulatedBackend(LockSimulation simulation, SimulatedProcess process) implements LockBackend {
 
 	@SuppressWarnings("StaticAssignmentOfThrowable") // stack traces slow the runs down
 	private static final LockUnavailableException NO_ANSWER = new LockUnavailableException("No answer", null, true);
@@ -68,11 +69,11 @@ record SimulatedBackend(LockSimulation simulation, SimulatedProcess process) imp
 		return send(() -> this.simulation.store.release(attempt.owner()) == Ownership.HELD);
 	}
 
-	CompletionStage<Ownership> renew(String owner, Duration ttl) {
+	public CompletionStage<Ownership> renew(String owner, Duration ttl) {
 		return send(() -> this.simulation.store.renew(owner, ttl));
 	}
 
-	CompletionStage<Ownership> release(String owner) {
+	public CompletionStage<Ownership> release(String owner) {
 		return send(() -> this.simulation.store.release(owner));
 	}
 

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Carries requests to the store and answers back, but not always, and not in order. */
-final class SimulatedNetwork {
+public final class SimulatedNetwork {
 
 	private final LockSimulation simulation;
 
@@ -57,7 +57,7 @@ final class SimulatedNetwork {
 		return late + this.simulation.between(0, conditions.ttl / 4);
 	}
 
-	long latency() {
+	public long latency() {
 		return this.simulation.between(LockSimulation.MILLIS / 10, LockSimulation.MILLIS / 2);
 	}
 

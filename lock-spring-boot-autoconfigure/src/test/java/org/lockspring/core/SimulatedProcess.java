@@ -10,20 +10,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.backend.StoredNames;
-import org.lockspring.internal.base.line.Effect;
-import org.lockspring.internal.base.line.Event;
-import org.lockspring.internal.base.line.Hold;
-import org.lockspring.internal.base.line.Holder;
-import org.lockspring.internal.base.line.LockLine;
-import org.lockspring.internal.base.line.Rules;
-import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.backend.internal.StoredNames;
+import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.core.internal.lease.LockEngine;
+import org.lockspring.core.internal.queue.Effect;
+import org.lockspring.core.internal.queue.Event;
+import org.lockspring.core.internal.queue.Hold;
+import org.lockspring.core.internal.queue.Holder;
+import org.lockspring.core.internal.queue.LockLine;
+import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockScheduler;
+import org.lockspring.core.internal.queue.Owners;
+import org.lockspring.core.internal.queue.Rules;
+import org.lockspring.core.internal.queue.SimulatedClock;
+import org.lockspring.core.internal.queue.SimulatedStore;
+import org.lockspring.core.internal.queue.WatchedLine;
+import org.lockspring.core.internal.section.Sections;
+import org.lockspring.core.internal.section.SimulatedCaller;
+import org.lockspring.internal.report.Reporter;
 
 /**
  * One process, which runs the real engine. It provides the clock, the timer and the
  * threads, and watches what the line of the lock decides.
  */
-final class SimulatedProcess implements LockScheduler {
+public final class SimulatedProcess implements LockScheduler {
 
 	private static final LockSettings SETTINGS = new LockSettings("app");
 
@@ -39,12 +49,12 @@ final class SimulatedProcess implements LockScheduler {
 	/** Whether it asks for each token, as the released versions do. */
 	final boolean released;
 
-	final SimulatedBackend backend;
+	public final SimulatedBackend backend;
 
-	final Sections sections;
+	public final Sections sections;
 
 	/** The latest line with a queue. The engine forgets a line that is idle. */
-	LockLine line;
+	public LockLine line;
 
 	/** The line of each reader that was granted the lock. */
 	private final Map<Holder, LockLine> readers = new HashMap<>();
@@ -89,11 +99,11 @@ final class SimulatedProcess implements LockScheduler {
 		return this.name + "." + ++this.owners;
 	}
 
-	void add(SimulatedCaller caller) {
+	public void add(SimulatedCaller caller) {
 		this.callers.put(caller.request().caller(), caller);
 	}
 
-	SimulatedCaller caller(Holder holder) {
+	public SimulatedCaller caller(Holder holder) {
 		return this.callers.get(holder.request().caller());
 	}
 
@@ -136,7 +146,7 @@ final class SimulatedProcess implements LockScheduler {
 	}
 
 	/** Do something on a thread of this process: later if the process pauses. */
-	void after(long delay, Runnable task) {
+	public void after(long delay, Runnable task) {
 		this.simulation.after(delay, () -> run(task));
 	}
 
@@ -184,7 +194,7 @@ final class SimulatedProcess implements LockScheduler {
 		return this.running;
 	}
 
-	long pausedUntil() {
+	public long pausedUntil() {
 		return this.pausedUntil;
 	}
 
@@ -194,7 +204,7 @@ final class SimulatedProcess implements LockScheduler {
 
 	// Events
 
-	void handled(LockLine handler, Event event, List<Effect> effects) {
+	public void handled(LockLine handler, Event event, List<Effect> effects) {
 		if (event instanceof Event.Join && handler.holder() != null) {
 			this.readers.put(handler.holder(), handler);
 		}
@@ -266,7 +276,7 @@ final class SimulatedProcess implements LockScheduler {
 	}
 
 	/** Return how long a lease is valid, without ending one that is over. */
-	long remaining(HeldLease lease) {
+	public long remaining(HeldLease lease) {
 		return line(lease).remaining(lease, now());
 	}
 

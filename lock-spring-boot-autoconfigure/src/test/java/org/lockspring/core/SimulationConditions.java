@@ -4,9 +4,10 @@ import java.time.Duration;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.section.SimulatedCaller;
 
 /** What one run is like: what its callers want, and what goes wrong. */
-final class SimulationConditions {
+public final class SimulationConditions {
 
 	private static final long MILLIS = LockSimulation.MILLIS;
 
@@ -26,19 +27,19 @@ final class SimulationConditions {
 	 * Whether many callers want a token for a short time, so that they get it in batches,
 	 * and the faults happen among them.
 	 */
-	final boolean rush;
+	public final boolean rush;
 
 	/** Whether nothing goes wrong. */
 	final boolean calm;
 
 	/** The ttl of most callers. */
-	final long ttl;
+	public final long ttl;
 
 	/** The mode of most callers. */
 	private final LockMode mode;
 
 	/** How long a lease is renewed. */
-	final long maxHold;
+	public final long maxHold;
 
 	final long clientTimeout;
 
@@ -48,19 +49,19 @@ final class SimulationConditions {
 	final boolean signals;
 
 	/** The probability that a message gets lost. The others are like this one. */
-	final double losses;
+	public final double losses;
 
 	final double delays;
 
 	final double repeats;
 
-	final double refusals;
+	public final double refusals;
 
 	final double slowThreads;
 
-	final double cancels;
+	public final double cancels;
 
-	final double clockFaults;
+	public final double clockFaults;
 
 	/** The probability that a process pauses after an event. */
 	final double pauses;
@@ -186,12 +187,12 @@ final class SimulationConditions {
 			.withAutoRenew(this.simulation.chance(0.7));
 	}
 
-	Duration otherTtl() {
+	public Duration otherTtl() {
 		return Duration.ofNanos(this.simulation.chance(0.5) ? this.ttl / 2 : 4 * this.ttl);
 	}
 
 	/** Return how long a critical section takes. Few take longer than the ttl. */
-	long sectionLength() {
+	public long sectionLength() {
 		if (this.contest) {
 			return this.simulation.between(MILLIS / 2, 2 * MILLIS);
 		}

@@ -9,16 +9,19 @@ import java.util.Map;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.core.internal.queue.Effect;
+import org.lockspring.core.internal.queue.Lines;
+import org.lockspring.core.internal.queue.LockLine;
+import org.lockspring.core.internal.queue.SimulatedStore;
+import org.lockspring.core.internal.section.SimulatedCaller;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.line.Effect;
-import org.lockspring.internal.base.line.Lines;
-import org.lockspring.internal.base.line.LockLine;
 
 /**
  * The guarantees of a lock, whatever goes wrong. The messages are the rules. Some hold
  * only in a {@linkplain SimulationConditions#calm calm} run.
  */
-final class SimulationRules {
+public final class SimulationRules {
 
 	private static final long MILLIS = LockSimulation.MILLIS;
 
@@ -69,7 +72,7 @@ final class SimulationRules {
 	}
 
 	/** Note a violation. The engine would catch an exception. */
-	void require(boolean condition, String rule, Object... arguments) {
+	public void require(boolean condition, String rule, Object... arguments) {
 		if (!condition && this.violation == null) {
 			this.violation = rule.formatted(arguments);
 		}
@@ -81,7 +84,7 @@ final class SimulationRules {
 
 	// Every caller is answered exactly once and in time
 
-	void expectAnswer(SimulatedCaller caller) {
+	public void expectAnswer(SimulatedCaller caller) {
 		this.waiting.put(caller, this.simulation.now());
 		// Three requests may go unanswered: one of a former caller, a release, its own
 		expectAnswer(caller, caller.request().waitTime().toNanos() + 3 * this.conditions.clientTimeout + TOLERANCE);
@@ -105,7 +108,7 @@ final class SimulationRules {
 	 * Check an answer to a caller.
 	 * @param busy whether the caller was refused because the lock was busy
 	 */
-	void checkAnswer(SimulatedCaller caller, boolean busy) {
+	public void checkAnswer(SimulatedCaller caller, boolean busy) {
 		Long since = this.waiting.remove(caller);
 		this.writerSeen = holdsReadersBack(caller) ? this.simulation.now() : this.writerSeen;
 		require(since != null, "%s is answered once", caller);
@@ -223,12 +226,12 @@ final class SimulationRules {
 		return null;
 	}
 
-	void doubt(SimulatedProcess process) {
+	public void doubt(SimulatedProcess process) {
 		this.doubts.put(process, this.simulation.now());
 	}
 
 	/** The critical section of a caller has ended. */
-	void left(SimulatedCaller caller) {
+	public void left(SimulatedCaller caller) {
 		for (Hold hold : this.holds) {
 			if (hold.caller.equals(caller)) {
 				hold.minHold = (caller.hasWorked() && hold.remaining() > 0) ? caller.request().minHold().toNanos() : 0;
@@ -309,7 +312,7 @@ final class SimulationRules {
 
 	// Extensions
 
-	void expectExtension(SimulatedCaller caller) {
+	public void expectExtension(SimulatedCaller caller) {
 		long since = this.simulation.now();
 		long wait = (this.conditions.calm ? 0 : 10 * this.conditions.clientTimeout) + TOLERANCE;
 		this.simulation.after(wait, () -> {
@@ -320,7 +323,7 @@ final class SimulationRules {
 	}
 
 	/** Check that a lease lasts as long as its holder has demanded. */
-	void checkExtension(SimulatedCaller caller, HeldLease lease, long end) {
+	public void checkExtension(SimulatedCaller caller, HeldLease lease, long end) {
 		SimulatedProcess process = caller.process();
 		long left = end - process.now();
 		long remaining = process.remaining(lease);
@@ -334,7 +337,7 @@ final class SimulationRules {
 	 * Check that the resource refuses each writer that another one has overtaken.
 	 * @return whether it accepts the write
 	 */
-	boolean write(SimulatedCaller writer, FencingToken token) {
+	public boolean write(SimulatedCaller writer, FencingToken token) {
 		if (token.value() < this.highestWrite) {
 			return false;
 		}

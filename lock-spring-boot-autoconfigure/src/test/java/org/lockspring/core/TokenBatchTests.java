@@ -22,6 +22,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcLockBackend;

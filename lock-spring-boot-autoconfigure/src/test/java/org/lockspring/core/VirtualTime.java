@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 import org.lockspring.backend.LockBackend;
+import org.lockspring.core.internal.queue.LockScheduler;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.memory.MemoryStores;
 

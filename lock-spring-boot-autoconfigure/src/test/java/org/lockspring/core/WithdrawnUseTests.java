@@ -9,7 +9,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.internal.base.lease.UsedLease;
+import org.lockspring.core.internal.hook.UsedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 

@@ -14,9 +14,9 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
-import org.lockspring.jdbc.JdbcRunStore;
-import org.lockspring.sql.Housekeeping;
+import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.sql.LockTables;
+import org.lockspring.sql.internal.Housekeeping;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;

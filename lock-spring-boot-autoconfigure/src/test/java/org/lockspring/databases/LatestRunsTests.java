@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockRun;
 import org.lockspring.backend.RunStore;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.testing.UsesServer;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;

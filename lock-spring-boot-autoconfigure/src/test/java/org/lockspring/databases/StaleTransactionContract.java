@@ -32,7 +32,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.backend.Assumption;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
@@ -42,7 +42,7 @@ import org.lockspring.databases.Callers.Holder;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.leader.LeaderElection;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.jdbc.core.JdbcTemplate;

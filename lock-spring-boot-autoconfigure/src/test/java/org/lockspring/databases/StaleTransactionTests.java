@@ -17,7 +17,7 @@ import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PgBouncer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.internal.base.jdbc.TableLookup;
+import org.lockspring.sql.internal.TableLookup;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.jdbc.core.JdbcTemplate;

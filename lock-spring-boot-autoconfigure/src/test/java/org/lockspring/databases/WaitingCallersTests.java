@@ -14,12 +14,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
-import org.lockspring.actuate.LocksEndpoint;
+import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;

@@ -16,14 +16,15 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.SenderLockException;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.LostCounterRepair;
 import org.lockspring.core.SenderLocks;
+import org.lockspring.core.internal.lease.LostCounterRepair;
 import org.lockspring.jdbc.JdbcFencingGuard;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;

@@ -6,6 +6,7 @@ import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;

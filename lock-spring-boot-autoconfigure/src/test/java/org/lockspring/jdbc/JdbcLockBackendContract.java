@@ -66,7 +66,7 @@ import static org.awaitility.Awaitility.await;
 /**
  * What locks do on every database.
  */
-abstract class JdbcLockBackendContract extends LockBackendContract {
+public abstract class JdbcLockBackendContract extends LockBackendContract {
 
 	static final Duration WEEK = Duration.ofDays(7);
 
@@ -104,7 +104,7 @@ abstract class JdbcLockBackendContract extends LockBackendContract {
 		this.jdbc = new JdbcTemplate(this.database);
 	}
 
-	static void createTable(DataSource database, String platform) {
+	public static void createTable(DataSource database, String platform) {
 		new ResourceDatabasePopulator(new ClassPathResource("schema-lock-" + platform + ".sql", JdbcLockBackend.class))
 			.execute(database);
 	}

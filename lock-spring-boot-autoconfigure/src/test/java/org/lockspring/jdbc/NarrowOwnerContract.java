@@ -27,8 +27,11 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OwnerColumn;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
+
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;

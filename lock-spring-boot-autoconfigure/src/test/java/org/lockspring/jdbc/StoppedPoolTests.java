@@ -23,12 +23,14 @@ import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.internal.base.jdbc.TerminationSettings;
+import org.lockspring.jdbc.internal.AutoCommitDataSource;
+import org.lockspring.jdbc.internal.fence.SecondConnections;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.internal.TerminationSettings;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;

@@ -12,11 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.actuate.LocksEndpoint;
+import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.backend.RunStore;
 import org.lockspring.once.LockRuns;
+
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;

@@ -26,7 +26,7 @@ import org.lockspring.laws.Journal.Start;
 import org.lockspring.laws.Journal.Step;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.transaction.LockedTransactionTemplate;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.util.ReflectionTestUtils;

@@ -10,11 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 
 import org.lockspring.LockException;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockSettings;
 import org.lockspring.laws.Journal.Access;
 import org.lockspring.laws.Journal.Backend;
 import org.lockspring.testing.H2Sessions;
+
 import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;

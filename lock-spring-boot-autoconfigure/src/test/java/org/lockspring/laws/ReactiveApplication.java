@@ -12,7 +12,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.jdbc.JdbcFencingGuard;
@@ -22,7 +22,10 @@ import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -32,8 +35,6 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 
 import static org.awaitility.Awaitility.await;
 

@@ -21,7 +21,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
@@ -36,7 +36,14 @@ import org.lockspring.laws.ReactivePrograms.Outer;
 import org.lockspring.laws.ReactivePrograms.Own;
 import org.lockspring.laws.ReactivePrograms.Step;
 import org.lockspring.testing.LongTtl;
-import org.lockspring.transaction.TransactionFence;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+import reactor.core.Disposable;
+import reactor.core.Exceptions;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Schedulers;
+
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -50,12 +57,6 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
-import reactor.core.Disposable;
-import reactor.core.Exceptions;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
-import reactor.core.scheduler.Schedulers;
 
 /** One execution of a program of {@link ReactivePrograms}, with or without its lock. */
 final class ReactiveRun {

@@ -16,13 +16,14 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.SenderLockException;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.testing.RedisServer;
+
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.context.ApplicationContext;

@@ -11,7 +11,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.Test;
-import org.lockspring.autoconfigure.LockBackendType;
+import org.lockspring.autoconfigure.internal.LockBackendType;
+
 import org.springframework.util.ClassUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;

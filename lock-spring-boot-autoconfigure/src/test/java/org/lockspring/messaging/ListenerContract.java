@@ -26,7 +26,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.backend.StoredNames;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.messaging.Inbox.Attempts;

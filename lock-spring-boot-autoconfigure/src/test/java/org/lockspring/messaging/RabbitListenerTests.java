@@ -18,7 +18,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.messaging.Inbox.Attempts;
 import org.lockspring.once.LockRuns;
 import org.lockspring.testing.Examples;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.PrivateMember;
 
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;

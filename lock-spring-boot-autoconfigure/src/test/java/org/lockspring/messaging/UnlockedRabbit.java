@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 import com.rabbitmq.client.Channel;
-import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.PrivateMember;
 
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;

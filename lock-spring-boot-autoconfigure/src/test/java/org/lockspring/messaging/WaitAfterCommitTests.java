@@ -15,9 +15,9 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.internal.base.report.Reporter;
-import org.lockspring.internal.listener.delivery.Delivery;
-import org.lockspring.internal.listener.delivery.ListenerGuards;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.messaging.internal.Delivery;
+import org.lockspring.messaging.internal.ListenerGuards;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.context.ApplicationContext;

@@ -50,7 +50,7 @@ import org.lockspring.core.OnUnavailable;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.base.report.TerminationObserver;
+import org.lockspring.internal.report.TerminationObserver;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.LongTtl;

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.once.internal.RunPeriods;
 
 /**
  * The life of an application with one job on a virtual calendar: deployments that change

@@ -16,8 +16,10 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.once.internal.RunPeriods;
 import org.lockspring.testing.Repetitions;
 import org.slf4j.LoggerFactory;
+
 import org.springframework.scheduling.support.CronExpression;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -16,6 +16,7 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.StoredRun;
+import org.lockspring.once.internal.RunPeriods;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;

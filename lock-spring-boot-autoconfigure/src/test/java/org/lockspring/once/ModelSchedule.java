@@ -10,6 +10,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Random;
 
+import org.lockspring.once.internal.RunPeriods;
+
 /**
  * A schedule with one tick in each hour, day, week or month. It numbers these units, and
  * computes its ticks without the code under test.

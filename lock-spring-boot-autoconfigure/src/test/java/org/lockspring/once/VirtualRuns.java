@@ -24,7 +24,8 @@ import org.lockspring.backend.RivalSearch;
 import org.lockspring.backend.RunStore;
 import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
-import org.lockspring.core.MethodCallback;
+import org.lockspring.core.internal.section.MethodCallback;
+
 import org.springframework.util.ClassUtils;
 
 /** A table of runs in memory, with a clock that the test sets. */

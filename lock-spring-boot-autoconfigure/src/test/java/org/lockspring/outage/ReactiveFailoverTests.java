@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.internal.base.thread.Timeouts;
+import org.lockspring.internal.Timeouts;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.RedisServers;
 import org.lockspring.testing.UsesServer;

@@ -28,12 +28,16 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.GuardedResourceContract;
 import org.lockspring.fencing.HeldToken;
-import org.lockspring.fencing.InnerCommits;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.memory.MemoryLockBackend;
-import org.lockspring.sql.FenceClaim;
 import org.lockspring.sql.LockTables;
+import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.testing.LongTtl;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
+
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.CannotAcquireLockException;
@@ -44,9 +48,6 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.TransactionContextManager;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.DefaultTransactionDefinition;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
-import reactor.util.context.Context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -18,7 +18,7 @@ import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.base.report.Reporter;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;

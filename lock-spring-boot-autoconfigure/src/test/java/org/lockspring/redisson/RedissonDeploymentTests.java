@@ -38,7 +38,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.StoreProbe;
+import org.lockspring.assumption.internal.StoreProbe;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;

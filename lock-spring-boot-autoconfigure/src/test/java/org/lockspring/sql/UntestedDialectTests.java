@@ -20,8 +20,9 @@ import org.lockspring.backend.Assumption;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
-import org.lockspring.jdbc.JdbcTransactionLocks;
+import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 

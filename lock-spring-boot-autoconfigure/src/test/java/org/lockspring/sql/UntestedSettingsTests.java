@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.jdbc.JdbcLockBackend;
-import org.lockspring.jdbc.JdbcRunStore;
+import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.testing.SqlServers;
 import org.lockspring.testing.UsesServer;
 import org.mockito.Mockito;

@@ -25,6 +25,8 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;

@@ -10,14 +10,17 @@ import javax.sql.DataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import jakarta.persistence.EntityManagerFactory;
 import org.hibernate.jpa.HibernatePersistenceProvider;
-import org.lockspring.backend.LockBackend;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -33,9 +36,9 @@ import org.springframework.transaction.support.TransactionTemplate;
  * One instance of an application: its own pool of two connections, transaction manager
  * and locks.
  */
-final class Client implements AutoCloseable {
+public final class Client implements AutoCloseable {
 
-	static final LockRequest REQUEST = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withAutoRenew(false);
+	public static final LockRequest REQUEST = LockRequest.of("k").withMode(LockMode.CORRECTNESS).withAutoRenew(false);
 
 	final HikariDataSource pool = new HikariDataSource();
 

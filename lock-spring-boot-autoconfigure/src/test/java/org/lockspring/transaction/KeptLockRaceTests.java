@@ -17,6 +17,7 @@ import org.lockspring.core.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
 
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;

@@ -20,6 +20,9 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.transaction.TransactionDefinition;

@@ -15,13 +15,14 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.LostCounterRepair;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.core.internal.lease.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -27,6 +27,9 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.internal.fence.DeferredRelease;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;

@@ -42,6 +42,8 @@ import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.Repetitions;
 import org.lockspring.transaction.Client.Manager;
 import org.lockspring.transaction.Client.Options;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.Ordered;

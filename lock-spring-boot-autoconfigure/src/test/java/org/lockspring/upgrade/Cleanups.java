@@ -4,7 +4,7 @@ import java.util.Map;
 
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
-import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.internal.Housekeeping;
 
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.test.util.ReflectionTestUtils;

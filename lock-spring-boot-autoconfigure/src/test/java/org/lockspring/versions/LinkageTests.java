@@ -39,13 +39,13 @@ class LinkageTests {
 
 	private static final String VERSION = SpringBootVersion.getVersion();
 
-	/** The released types with supertypes of Spring Boot 4, and what provides them. */
-	private static final String NEEDS_BOOT_4 = "internal/boot4/.*|LockRetryPredicate|actuate/LockHealthIndicator"
-			+ "|integration/.*|autoconfigure/(Lock(Fencing)?JdbcProperties|DeprecatedTableScript|DeprecatedPropertiesConfiguration.Jdbc)";
+	/** The types with supertypes of Spring Boot 4, and what provides them. */
+	private static final String NEEDS_BOOT_4 = "autoconfigure/internal/boot4/.*|LockRetryPredicate"
+			+ "|actuate/LockHealthIndicator|integration/.*";
 
-	private static final String NEEDS_BOOT_3 = "(internal/)?boot3/.*";
+	private static final String NEEDS_BOOT_3 = "boot3/.*";
 
-	private static final String NEEDS_BOOT_3_5 = "internal/boot3/HttpClientConfiguration.Reactive";
+	private static final String NEEDS_BOOT_3_5 = "boot3/internal/HttpClientConfiguration.Reactive";
 
 	/** Classes that this version never loads, so that no other class may use them. */
 	private static final Predicate<String> NOT_LOADED = Pattern
@@ -56,14 +56,11 @@ class LinkageTests {
 	/**
 	 * References that do not resolve, and that the versions with this prefix never reach.
 	 */
-	private static final Map<String, List<String>> NOT_REACHED = Map.of("3.",
-			// In deprecated constructors, whose arguments cannot exist
-			List.of(".*/Lock(Fence)?DataSourceScriptDatabaseInitializer -> .*/(Lock(Fencing)?JdbcProperties|DeprecatedTableScript)"),
-			"3.4.", List.of(
-					// Behind a test of the version
-					".*/LockServiceConnections.* -> .*[.]getSslBundle .*",
-					// The JVM ignores a missing annotation
-					".*/package-info -> org/jspecify/annotations/NullMarked"));
+	private static final Map<String, List<String>> NOT_REACHED = Map.of("3.4.", List.of(
+			// Behind a test of the version
+			".*/LockServiceConnections.* -> .*[.]getSslBundle .*",
+			// The JVM ignores a missing annotation
+			".*/package-info -> org/jspecify/annotations/NullMarked"));
 
 	private final ClassLoader classPath = getClass().getClassLoader();
 

@@ -18,7 +18,7 @@ import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.internal.base.reflection.PrivateMember;
+import org.lockspring.internal.PrivateMember;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
 

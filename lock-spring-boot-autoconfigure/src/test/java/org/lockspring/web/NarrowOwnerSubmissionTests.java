@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.lockspring.fencing.StoredOwner;
+import org.lockspring.fencing.internal.StoredOwner;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.web.SubmissionServers.Click;

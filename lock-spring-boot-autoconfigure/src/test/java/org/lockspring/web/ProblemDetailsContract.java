@@ -15,6 +15,7 @@ import org.lockspring.LockFailures;
 import org.lockspring.LockFailures.Failure;
 import org.lockspring.LockHolder;
 import org.lockspring.LockNotAcquiredException;
+import org.lockspring.web.internal.FencedRequests;
 
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.json.JsonParserFactory;

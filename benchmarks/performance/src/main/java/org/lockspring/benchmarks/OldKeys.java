@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import org.lockspring.jdbc.JdbcFencingGuard;
-import org.lockspring.sql.Housekeeping;
+import org.lockspring.sql.internal.Housekeeping;
 import org.lockspring.testing.InnoDbServer;
 import org.lockspring.testing.InstalledServer;
 import org.lockspring.testing.MySqlServer;

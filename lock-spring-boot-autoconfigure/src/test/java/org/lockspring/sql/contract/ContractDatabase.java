@@ -12,13 +12,14 @@ import javax.sql.DataSource;
 
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
-import org.lockspring.jdbc.JdbcRunStore;
-import org.lockspring.jdbc.JdbcTransactionLocks;
+import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
+import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlSession;
+
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;

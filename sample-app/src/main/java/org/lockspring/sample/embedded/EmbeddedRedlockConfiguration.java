@@ -4,7 +4,7 @@ import java.io.IOException;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.autoconfigure.LockProperties;
+import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.redis.RedlockBackend;
 
 import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;

@@ -5,7 +5,8 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.jpa.PersistenceContextRefresh;
+import org.lockspring.jpa.internal.PersistenceContextRefresh;
+
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.stereotype.Component;

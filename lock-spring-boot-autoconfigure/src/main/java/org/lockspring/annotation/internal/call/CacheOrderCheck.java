@@ -1,0 +1,40 @@
+package org.lockspring.annotation.internal.call;
+
+import java.util.Collection;
+import java.util.Objects;
+
+import org.lockspring.annotation.internal.method.LockedMethod;
+import org.lockspring.internal.report.Risk;
+
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+
+/** Checks where the caching of a method lies among its other advice. */
+final class CacheOrderCheck {
+
+	private CacheOrderCheck() {
+	}
+
+	/** Report a cache that other advice keeps outside of the lock of a transaction. */
+	static void checkPath(LockedMethod method, CallPath path, LockBeans beans) {
+		if (path.outside().stream().anyMatch((step) -> stores(step, method))
+				&& method.locks().stream().anyMatch(beans::isInTransaction)) {
+			beans.reporter()
+				.suspect(Risk.CACHED_AFTER_RELEASE, method.toString(),
+						"its result is cached after its transaction has released the lock, because an aspect or a retry "
+								+ "between them must precede that transaction. An older result can replace a newer one",
+						"Make the method @Transactional, and give that advice a lower @Order than the caching has");
+		}
+	}
+
+	private static boolean stores(CallPath.Step step, LockedMethod method) {
+		if (!(step.advisor().getAdvice() instanceof CacheInterceptor cache)) {
+			return step.role() == AdviceRole.CACHING;
+		}
+		Collection<CacheOperation> operations = Objects.requireNonNull(cache.getCacheOperationSource())
+			.getCacheOperations(method.method(), method.type());
+		return operations != null && !operations.stream().allMatch(CacheEvictOperation.class::isInstance);
+	}
+
+}

@@ -1,0 +1,45 @@
+package org.lockspring.annotation.internal.method;
+
+import java.lang.reflect.Method;
+import java.util.stream.Stream;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRequest;
+import org.lockspring.annotation.DistributedLock;
+import org.lockspring.core.LockOperations;
+import org.lockspring.internal.DeclaresGate;
+
+import org.springframework.core.annotation.MergedAnnotation;
+
+/**
+ * Decides with locks of its own whether a call is let in to the other locks of its
+ * method. An annotation with {@link DeclaresGate} asks for one.
+ */
+public interface Gate {
+
+	/** Return the request that stands for its locks in the checks at startup. */
+	LockRequest request();
+
+	/** Return the expressions that it evaluates. */
+	Stream<LockKeyExpression> keys();
+
+	/**
+	 * Run the rest of a call, or refuse it.
+	 * @param future whether the work ends with the future that the method returns
+	 */
+	@Nullable Object pass(LockOperations operations, LockKeyExpression.Root call, boolean future, Rest rest) throws Throwable;
+
+	/** Obtain its beans now, so that no call has to create them. */
+	void obtainBeans();
+
+	/** Return this gate for a reactive method. */
+	ReactiveGate reactive();
+
+	/** Prepares the gate of a method, once for all calls. */
+	interface Planner {
+
+		Gate prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type);
+
+	}
+
+}

@@ -1,0 +1,11 @@
+package org.lockspring.annotation.internal.method;
+
+import org.jspecify.annotations.Nullable;
+
+/** The rest of a call: the advice that follows, and the method. */
+@FunctionalInterface
+public interface Rest {
+
+	@Nullable Object proceed() throws Throwable;
+
+}

@@ -1,0 +1,36 @@
+package org.lockspring.autoconfigure.internal.check;
+
+import java.util.List;
+
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.ConfigurableEnvironment;
+
+/**
+ * Checks the names and the values of the properties at startup.
+ *
+ * @param enabled the value of {@code lock.enabled}
+ */
+public record PropertyCheck(ConfigurableEnvironment environment, ConfigurableListableBeanFactory beanFactory,
+		boolean enabled, String namespace,
+		LockMistakes mistakes) implements SmartInitializingSingleton, AopInfrastructureBean {
+
+	@Override
+	public void afterSingletonsInstantiated() {
+		List<KnownProperty> known = KnownProperty.all();
+		new PropertyNameCheck(known, this.environment, this.beanFactory).check(Reporter.of(this.mistakes));
+		PropertyValueCheck values = new PropertyValueCheck(Binder.get(this.environment), this.mistakes);
+		values.checkDurations(known);
+		// A developer's machine lacks the variables of a deployment, and has no store
+		if (this.enabled) {
+			values.checkTexts(known);
+			values.checkApplicationName(this.namespace);
+		}
+	}
+
+}

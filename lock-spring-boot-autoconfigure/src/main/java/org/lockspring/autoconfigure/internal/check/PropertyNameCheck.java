@@ -1,0 +1,109 @@
+package org.lockspring.autoconfigure.internal.check;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+import org.springframework.aot.AotDetector;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Reports names that nothing reads, and that resemble one of our properties. */
+final class PropertyNameCheck {
+
+	private final List<KnownProperty> known;
+
+	private final ConfigurableEnvironment environment;
+
+	private final PropertyCorrections corrections;
+
+	/** Expensive, and only needed once a name is suspect. */
+	private final Supplier<UsedProperties> used;
+
+	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment,
+			ConfigurableListableBeanFactory beanFactory) {
+		// The metadata has one map for all ids, which would accept a misspelled one
+		this.known = Stream
+			.concat(known.stream().filter((each) -> !each.name().toString().equals("lock.intended")),
+					Risk.declarable()
+						.stream()
+						.map((risk) -> new KnownProperty(ConfigurationPropertyName.of(risk.property()),
+								"java.util.List<java.lang.String>", "")))
+			.toList();
+		this.environment = environment;
+
+		this.corrections = new PropertyCorrections(this.known);
+		this.used = SingletonSupplier.of(() -> new UsedProperties(beanFactory, environment, known));
+	}
+
+	void check(Reporter reporter) {
+		// The conditions ran at build time, so the names that they read are not known
+		if (AotDetector.useGeneratedArtifacts()) {
+			return;
+		}
+		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
+			if (source instanceof IterableConfigurationPropertySource iterable) {
+				iterable.stream().toList().forEach((name) -> check(source, name, reporter));
+			}
+		}
+	}
+
+	private void check(ConfigurationPropertySource source, ConfigurationPropertyName name, Reporter reporter) {
+		PropertyWords words = PropertyWords.of(name);
+		if (!words.letters().contains("lock")
+				|| this.known.stream().anyMatch((property) -> binds(property, source, name))) {
+			return;
+		}
+		ConfigurationProperty property = source.getConfigurationProperty(name);
+		List<KnownProperty> meant = (property != null) ? this.corrections.of(words, property.getValue()) : List.of();
+		if (meant.isEmpty()) {
+			return;
+		}
+		boolean variable = isEnvironment(source);
+		String subject = spell(name.chop(words.size()), variable);
+		if (meant.stream().anyMatch((each) -> PropertyWords.of(each.name()).equals(words))) {
+			reporter.report(Risk.UNKNOWN_PROPERTY, subject, "it takes one value and no list, so it is ignored",
+					"Write one value, with commas between the addresses of servers");
+		}
+		else if (!this.used.get().contains(words, variable)) {
+			reporter.report(Risk.UNKNOWN_PROPERTY, subject, "there is no such property, so the locks ignore it",
+					"Write " + meant.stream()
+						.map((each) -> spell(each.name(), variable))
+						.collect(Collectors.joining(" or ")));
+		}
+	}
+
+	/** Return whether the binder takes the value of a property from a name. */
+	private static boolean binds(KnownProperty property, ConfigurationPropertySource source,
+			ConfigurationPropertyName name) {
+		if (!isEnvironment(source)) {
+			return property.name().equals(name) || (property.hasElements() && property.name().isAncestorOf(name));
+		}
+		PropertyWords words = PropertyWords.of(name);
+		PropertyWords ours = PropertyWords.of(property.name());
+		return property.hasElements() ? words.isWithin(ours)
+				: words.letters().equals(ours.letters()) && source.getConfigurationProperty(property.name()) != null;
+	}
+
+	private static boolean isEnvironment(ConfigurationPropertySource source) {
+		return source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+	}
+
+	private static String spell(ConfigurationPropertyName name, boolean variable) {
+		return variable ? String.join("_", PropertyWords.of(name).elements()).toUpperCase(Locale.ROOT)
+				: name.toString();
+	}
+
+}

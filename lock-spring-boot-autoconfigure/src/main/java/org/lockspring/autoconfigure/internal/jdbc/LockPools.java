@@ -1,0 +1,142 @@
+package org.lockspring.autoconfigure.internal.jdbc;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+import javax.sql.DataSource;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.backend.internal.CallerContext;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Gives the locks a small connection pool of their own, derived from the application's
+ * pool. If they shared that pool, critical sections could use up its connections, and the
+ * renewals of their locks would wait for them.
+ *
+ * @param pools derives the pool
+ * @param metadata provides the size of a pool
+ * @param timeout how long to wait for a connection
+ * @param contexts may keep an idle connection of the application's pool
+ * @param named whether a property names the backend. If it is only the fallback, the
+ * application may never use it
+ */
+public record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Duration timeout,
+		ObjectProvider<CallerContext> contexts, Reporter reporter, boolean named) implements UnaryOperator<DataSource> {
+
+	/** Applications select these messages by their released category. */
+	private static final Log logger = LogFactory.getLog(LockPools.class);
+
+	/**
+	 * Return a pool for the database of the application's data source, or that data
+	 * source itself if no pool can be derived from it. A subclass or a wrapper may
+	 * prepare its connections, for example with a schema, which a derived pool would not
+	 * do.
+	 */
+	@Override
+	public DataSource apply(DataSource application) {
+		DataSource pool = this.pools.derive(application, this.timeout);
+		if (pool.equals(application)
+				&& !(application instanceof AbstractDriverBasedDataSource || application instanceof EmbeddedDatabase)) {
+			checkSharedPool(application);
+			return new SharedPool(application, this.contexts, this.pools, announce(application));
+		}
+		return pool;
+	}
+
+	private void checkSharedPool(DataSource application) {
+		DataSourcePoolMetadata pool = this.metadata.getDataSourcePoolMetadata(application);
+		if (pool != null && Integer.valueOf(1).equals(pool.getMax())) {
+			throw new InvalidLockDefinitionException("The DataSource " + application.getClass().getName(),
+					"its pool of one connection has none left for a lock while a transaction is open",
+					"Let the pool have 2 connections or more, or give the locks a DataSource bean of their own, "
+							+ "marked with @LockDataSource");
+		}
+	}
+
+	/**
+	 * Say that the pool is shared, and return what remains to be done when it is used.
+	 */
+	private Runnable announce(DataSource application) {
+		if (this.pools.isHiddenBy(application)) {
+			Report report = hiddenPool(application);
+			if (this.named) {
+				this.reporter.report(report);
+			}
+			return () -> this.reporter.report(report);
+		}
+		logger.info(("Locks share the connections of the application's %s, because no pool can be derived from it. "
+				+ "Critical sections that use up its connections lose their locks, and open transactions that do so get none. "
+				+ "To prevent this, give the locks " + "a DataSource bean of their own, marked with @LockDataSource")
+			.formatted(application.getClass().getName()));
+		return () -> {
+		};
+	}
+
+	/** Not certain, because the pool may never be full. */
+	private static Report hiddenPool(DataSource wrapper) {
+		return new Report(Risk.SHARED_POOL, false, "The backend 'jdbc'",
+				("its locks share the application's connections, because a wrapper of the DataSource (%s), "
+						+ "as for tracing or SQL logging, keeps them from copying its pool. While that pool is full, "
+						+ "locks are not renewed, so two holders can run at once, and open transactions get no lock")
+					.formatted(wrapper.getClass().getName()),
+				"Declare a second, small pool for the same database and schema as a DataSource bean, with "
+						+ "@Bean(defaultCandidate = false) and @LockDataSource. If the wrapper chooses a tenant, that "
+						+ "moves the locks, so stop all instances for the change")
+			.named("jdbc");
+	}
+
+	/** The application's pool. Requests that keep an idle connection could exhaust it. */
+	private static final class SharedPool extends DelegatingDataSource {
+
+		private final Supplier<List<CallerContext>> contexts;
+
+		private final DerivedPools pools;
+
+		private final AtomicReference<@Nullable Runnable> onFirstUse;
+
+		SharedPool(DataSource application, ObjectProvider<CallerContext> contexts, DerivedPools pools,
+				Runnable onFirstUse) {
+			super(application);
+			this.onFirstUse = new AtomicReference<>(onFirstUse);
+			this.pools = pools;
+			this.contexts = SingletonSupplier.of(() -> contexts.stream().toList());
+		}
+
+		@Override
+		public Connection getConnection() throws SQLException {
+			Runnable first = this.onFirstUse.getAndSet(null);
+			if (first != null) {
+				first.run();
+			}
+			// Other threads, such as those of renewals, must not wait for the bean
+			// factory
+			if (!TransactionSynchronizationManager.getResourceMap().isEmpty()) {
+				this.contexts.get().forEach(CallerContext::returnConnection);
+			}
+			this.pools.resumeIfClosing(obtainTargetDataSource());
+			return super.getConnection();
+		}
+
+	}
+
+}

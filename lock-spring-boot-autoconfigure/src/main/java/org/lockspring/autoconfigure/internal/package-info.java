@@ -1,0 +1,7 @@
+/**
+ * The properties, and how they name beans and addresses.
+ */
+@NullMarked
+package org.lockspring.autoconfigure.internal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,35 @@
+package org.lockspring.core.internal.lease;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+import org.lockspring.core.LeaseParticipant;
+import org.lockspring.core.LockLostEvent;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockScheduler;
+import org.lockspring.internal.report.Reporter;
+
+/**
+ * The parts that the callers and the leases of one template share.
+ *
+ * @param participants take part in the life of each lease, in this order
+ * @param losses notified of every lease that is lost
+ */
+public record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings,
+		List<LeaseParticipant> participants, Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages,
+		LossLog lossLog) {
+
+	public LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings,
+			List<LeaseParticipant> participants, Consumer<LockLostEvent> losses, Reporter reporter) {
+		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler),
+				new LossLog(scheduler::now));
+	}
+
+	/** Return the participants that also have an internal role. */
+	public <T> Stream<T> participants(Class<T> role) {
+		return this.participants.stream().filter(role::isInstance).map(role::cast);
+	}
+
+}

@@ -1,0 +1,48 @@
+package org.lockspring.core.internal.lease;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.LockMode;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.core.LeaseParticipant;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.fencing.FencingTokenRegressionException;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/**
+ * Raises the counter of a store that has lost it above the newest token that a guard has
+ * seen. The lock is then acquired again, with a token that the guard accepts.
+ * <p>
+ * This is always safe: tokens may have gaps, and the new token belongs to a new
+ * acquisition, before any code of the application has run.
+ *
+ * @param backends the store that issues the tokens
+ * @since 0.1.0
+ */
+public record LostCounterRepair(LockBackends backends) implements LeaseParticipant, AopInfrastructureBean {
+
+	private static final Log logger = LogFactory.getLog(LostCounterRepair.class);
+
+	@Override
+	public boolean recovers(Throwable refusal) {
+		if (!(refusal instanceof FencingTokenRegressionException regression)
+				|| regression.getPresented().isNewerThan(regression.getNewest())) {
+			return false;
+		}
+		LockBackend store = this.backends.require(LockMode.CORRECTNESS);
+		try {
+			LockLines.join(store.raiseToken(regression.getResource(), regression.getNewest().value()));
+		}
+		catch (RuntimeException ex) {
+			regression.addSuppressed(ex);
+			return false;
+		}
+		logger.warn(("The store '%s' had lost the fencing counter of '%s'. It was "
+				+ "raised above %s, the newest token in use")
+			.formatted(store.name(), regression.getResource(), regression.getNewest()));
+		return true;
+	}
+
+}

@@ -1,0 +1,763 @@
+package org.lockspring.core.internal.queue;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockHolder;
+import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.backend.LockEntry.Ownership;
+import org.lockspring.backend.internal.StoredNames;
+import org.lockspring.core.LeaseEvent;
+import org.lockspring.core.LocalLock;
+import org.lockspring.core.LockBackends;
+import org.lockspring.core.internal.hook.Permits;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.internal.StoredOwner;
+import org.lockspring.internal.RenewalThreads;
+
+import org.springframework.core.log.LogMessage;
+
+/**
+ * Keeps the {@link LockLine} of each lock that this process holds or wants, and carries
+ * out its effects: sends requests to the store and answers to the callers. A line handles
+ * one event at a time, inside {@code compute}; its effects follow outside.
+ */
+public final class LockLines implements AutoCloseable {
+
+	private static final Log logger = LogFactory.getLog(LockLines.class);
+
+	/**
+	 * With more unanswered releases, callers wait for theirs. While a store is down, the
+	 * entries of further locks are left to their ttl.
+	 */
+	private static final int MAX_PENDING_RELEASES = 10_000;
+
+	private static final CompletableFuture<Ownership> STILL_HELD = CompletableFuture.completedFuture(Ownership.HELD);
+
+	/** By the name of a lock, and for each reader that holds one by its entry. */
+	private final ConcurrentMap<Object, LockLine> lines = new ConcurrentHashMap<>();
+
+	private final LockBackends backends;
+
+	private final StoredNames names;
+
+	private final Function<String, LockLine> factory;
+
+	private final LockScheduler scheduler;
+
+	private final Executor renewals;
+
+	private final LockTimer timer;
+
+	private final AtomicInteger releasing = new AtomicInteger();
+
+	/**
+	 * Create an instance without lines.
+	 * @param factory creates the line of a name
+	 * @param scheduler also sends the requests that no caller waits for
+	 * @param renewals sends renewals
+	 */
+	public LockLines(LockBackends backends, StoredNames names, Function<String, LockLine> factory,
+			LockScheduler scheduler, Executor renewals) {
+		this.backends = backends;
+		this.names = names;
+		this.factory = factory;
+		this.scheduler = scheduler;
+		this.timer = new LockTimer(scheduler, this::tick);
+		this.renewals = renewals;
+	}
+
+	public LockBackends backends() {
+		return this.backends;
+	}
+
+	// What callers do
+
+	/**
+	 * Return the full names of the locks that can serve a request: one for each permit.
+	 */
+	public List<String> names(LockRequest request) {
+		List<String> names = Permits.keys(request.key(), request.permits());
+		names.replaceAll(this.names::of);
+		return names;
+	}
+
+	/** Ask for a lock. The caller gets exactly one answer. */
+	public void enter(Waiting caller) {
+		boolean open = !isClosed();
+		on(caller.name(), new Event.Enter(caller));
+		if (open && isClosed()) {
+			// The close may have missed this caller, whose wait no timer would end
+			refuse(caller);
+		}
+	}
+
+	/** Refuse a caller now, unless it has been answered. */
+	public void cancel(Waiting caller) {
+		on(caller.name(), new Event.Cancel(caller));
+	}
+
+	/**
+	 * Leave a lock. The next caller continues it, or it is released. The holder is not
+	 * called back, and learns everything from the result.
+	 * @param used whether a critical section ran
+	 */
+	public Departure leave(Holding holder, LockEntry entry, boolean used) {
+		CompletionStage<Ownership> answer = STILL_HELD;
+		boolean late = false;
+		boolean handedOver = false;
+		for (Effect effect : change(line(holder), new Event.Leave(holder, used))) {
+			if (effect instanceof Effect.Release release && entry.equals(release.entry())) {
+				answer = release(release);
+			}
+			else if (effect instanceof Effect.Renew renew && holder.equals(renew.caller())) {
+				logger.debug(LogMessage.format("Lock %s is kept for another %d ms", renew.attempt().description(),
+						renew.ttl().toMillis()));
+				answer = renew(List.of(renew)).get(0);
+			}
+			else if (effect instanceof Effect.Lose lose && holder.equals(lose.caller())) {
+				late = true;
+			}
+			else {
+				handedOver |= effect instanceof Effect.Grant
+						|| (effect instanceof Effect.Acquire acquire && acquire.replaced() != null);
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return new Departure(late, handedOver, answer.toCompletableFuture());
+	}
+
+	/**
+	 * Show that a holder is alive.
+	 * @param ttl another ttl, whose result goes to {@link Holding#extended}
+	 */
+	public void extend(Holding holder, @Nullable Duration ttl, @Nullable Duration minHold) {
+		on(line(holder), new Event.Extend(holder, ttl, minHold));
+	}
+
+	/** Ask the store whether it has a holder's entry, unless the lease has ended. */
+	public CompletionStage<Boolean> confirm(Holding holder) {
+		CompletionStage<Boolean> answer = CompletableFuture.completedFuture(false);
+		for (Effect effect : change(line(holder), new Event.Confirm(holder))) {
+			if (effect instanceof Effect.Confirm confirm) {
+				Effect.Renew request = confirm.request();
+				answer = call(() -> request.entry().renew(request.ttl()))
+					.whenComplete((found, ex) -> onAnswer(line(holder), new Event.Confirmed(request, ex == null)))
+					.thenApply(Ownership.HELD::equals);
+			}
+			else {
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return answer;
+	}
+
+	/**
+	 * Delete the entry of a holder that has left, unless a later one uses it.
+	 * @return the state of the entry in the store
+	 */
+	public CompletionStage<Ownership> discard(Holding holder) {
+		CompletionStage<Ownership> answer = STILL_HELD;
+		for (Effect effect : change(line(holder), new Event.Discard(holder.entry()))) {
+			if (effect instanceof Effect.Discard discard) {
+				answer = call(discard.entry()::release);
+			}
+			else {
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return answer;
+	}
+
+	/** Return how long a lease is still valid, in nanoseconds. */
+	public long remaining(Holding holder) {
+		LockLine line = this.lines.get(line(holder));
+		if (line == null) {
+			return 0;
+		}
+		long remaining = line.remaining(holder, this.scheduler.now());
+		if (remaining == 0 && holder.equals(line.holder())) {
+			onAnswer(line(holder), new Event.Tick());
+			return line.remaining(holder, this.scheduler.now());
+		}
+		return remaining;
+	}
+
+	/** Give up one reader's part of an entry. Repeating that has no effect. */
+	CompletionStage<Ownership> unshare(Share share, Caller reader) {
+		CompletionStage<Ownership> answer = STILL_HELD;
+		for (Effect effect : change(share.attempt().name(), new Event.Unshare(reader, share))) {
+			if (effect instanceof Effect.Release release && share.entry().equals(release.entry())) {
+				answer = release(release);
+			}
+			else {
+				carryOut(effect, Runnable::run);
+			}
+		}
+		return answer;
+	}
+
+	// What the lines decide
+
+	private static Object line(Holding holder) {
+		return line(holder.name(), holder.entry());
+	}
+
+	private static Object line(String name, @Nullable LockEntry entry) {
+		return (entry instanceof ReaderEntry) ? entry : name;
+	}
+
+	private void on(Object line, Event event) {
+		for (Effect effect : change(line, event)) {
+			carryOut(effect, Runnable::run);
+		}
+	}
+
+	/** Handle an event on a thread that must not be blocked. */
+	private void onAnswer(Object line, Event event) {
+		for (Effect effect : change(line, event)) {
+			carryOut(effect, this.scheduler);
+		}
+	}
+
+	private List<Effect> change(Object key, Event event) {
+		Change change = new Change(event);
+		LockLine line = this.lines.compute(key, change);
+		if (line != null) {
+			this.timer.wakeBy(line.next());
+		}
+		return change.effects;
+	}
+
+	/**
+	 * Carry out an effect.
+	 * @param executor runs what may block the thread, as logging does
+	 */
+	private void carryOut(Effect effect, Executor executor) {
+		if (effect instanceof Effect.Acquire acquire) {
+			// The former holder sends the request that replaces its entry
+			Executor sender = (acquire.replaced() != null) ? executor : ((Waiting) acquire.caller()).requests();
+			sender.execute(() -> acquire(acquire));
+		}
+		else if (effect instanceof Effect.Reserve reserve) {
+			((Waiting) reserve.caller()).requests().execute(() -> reserve(reserve.attempt()));
+		}
+		else if (effect instanceof Effect.Admit admit) {
+			ReaderEntry entry = new ReaderEntry(this, admit.share(), admit.reader());
+			change(entry, new Event.Join(admit.reader(), admit.share(), entry))
+				.forEach((each) -> carryOut(each, executor));
+		}
+		else if (effect instanceof Effect.Grant grant) {
+			((Waiting) grant.caller()).grant();
+		}
+		else if (effect instanceof Effect.Refuse refuse) {
+			((Waiting) refuse.caller()).refuse(refuse.reason(), refuse.holder());
+		}
+		else if (effect instanceof Effect.Lose lose) {
+			holding(lose.caller()).lose(lose.found(), executor);
+		}
+		else if (effect instanceof Effect.Abandon abandon) {
+			executor.execute(() -> holding(abandon.caller()).lose(new IllegalStateException(abandon.failure())));
+		}
+		else if (effect instanceof Effect.Renew renew) {
+			executor.execute(() -> renew(List.of(renew)));
+		}
+		else if (effect instanceof Effect.Release release) {
+			executor.execute(() -> release(release));
+		}
+		else if (effect instanceof Effect.StopRenewing stop) {
+			executor.execute(() -> reportMaxHold(holding(stop.caller())));
+		}
+		else if (effect instanceof Effect.ReportWait report) {
+			executor.execute(() -> reportWait((Waiting) report.caller(), report.holder()));
+		}
+		else if (effect instanceof Effect.Listen listen) {
+			executor.execute(() -> listen(listen));
+		}
+		else if (effect instanceof Effect.StopListening stop) {
+			var unused = stop.subscription().thenAcceptAsync((subscription) -> {
+				if (subscription != null) {
+					subscription.close();
+				}
+			}, executor);
+		}
+	}
+
+	private static Holding holding(Holder holder) {
+		return (Holding) holder;
+	}
+
+	private static void reportMaxHold(Holding holder) {
+		logger.warn("Lock %s is held for %s by thread '%s' and is no longer renewed (lock.renewal.max-hold)"
+			.formatted(holder.request().description(), holder.maxHold(), holder.thread()));
+	}
+
+	private void reportWait(Waiting caller, @Nullable LockHolder holder) {
+		logger.warn("Thread '%s' has waited for lock %s for %d s: held %s".formatted(caller.thread(),
+				caller.request().description(), Duration.ofNanos(this.scheduler.now() - caller.since()).toSeconds(),
+				by(holder)));
+	}
+
+	public static String by(@Nullable LockHolder holder) {
+		return (holder != null) ? "by " + holder : "elsewhere";
+	}
+
+	// Requests
+
+	private void acquire(Effect.Acquire request) {
+		LockAttempt attempt = request.attempt();
+		Hold replaced = request.replaced();
+		long sentAt = this.scheduler.now();
+		call(() -> {
+			if (replaced != null) {
+				return backend(attempt).handOver(replaced.entry(), attempt);
+			}
+			if (!((Waiting) request.caller()).isWaiting()) {
+				throw new CancellationException("The caller no longer waits for the lock");
+			}
+			return backend(attempt).acquire(attempt);
+		}).whenComplete((answer, ex) -> onAnswer(attempt.name(),
+				new Event.Answered(attempt, answer, (ex != null) ? cause(ex) : null, sentAt)));
+	}
+
+	private void reserve(LockAttempt attempt) {
+		var unused = call(() -> backend(attempt).reserve(attempt)).whenComplete((entry, ex) -> {
+			if (ex != null) {
+				debug("Lock " + attempt.description() + " could not be reserved", ex);
+			}
+			onAnswer(attempt.name(), new Event.Reserved(attempt, entry));
+		});
+	}
+
+	/**
+	 * Renew entries of one backend, unless their holders have left in the meantime.
+	 * @return the answers to the requests that were sent
+	 */
+	private List<CompletionStage<Ownership>> renew(List<Effect.Renew> requests) {
+		List<Effect.Renew> wanted = requests.stream()
+			.filter((request) -> request.extension() || !holding(request.caller()).isClosed())
+			.toList();
+		if (wanted.isEmpty()) {
+			return List.of();
+		}
+		long sentAt = this.scheduler.now();
+		List<CompletionStage<Ownership>> answers = new ArrayList<>(wanted.size());
+		try {
+			List<CompletionStage<Ownership>> sent = wanted.get(0).attempt().shared()
+					? wanted.stream().map((request) -> request.entry().renew(request.ttl())).toList()
+					: backend(wanted.get(0).attempt()).renewAll(wanted.stream()
+						.map((request) -> new LockEntry.Renewal(request.entry(), request.ttl()))
+						.toList());
+			for (Effect.Renew request : wanted) {
+				answers.add(sent.get(answers.size()).whenComplete((found, ex) -> renewed(request, sentAt, found, ex)));
+			}
+		}
+		catch (RuntimeException | Error ex) {
+			for (Effect.Renew request : wanted.subList(answers.size(), wanted.size())) {
+				renewed(request, sentAt, null, ex);
+				answers.add(CompletableFuture.failedFuture(ex));
+			}
+		}
+		return answers;
+	}
+
+	private void renewed(Effect.Renew request, long sentAt, @Nullable Ownership found, @Nullable Throwable failure) {
+		Holding holder = holding(request.caller());
+		holder.renewed(failure);
+		if (failure != null) {
+			debug("Lock " + request.attempt().description() + " could not be renewed", failure);
+		}
+		if (!request.extension()) {
+			holder.report((found == Ownership.HELD) ? LeaseEvent.RENEWED : LeaseEvent.NOT_RENEWED,
+					this.scheduler::report);
+		}
+		onAnswer(line(holder), new Event.Renewed(request, sentAt, found));
+		if (request.extension()) {
+			holder.extended(found, (failure != null) ? cause(failure) : null);
+		}
+	}
+
+	private CompletionStage<Ownership> release(Effect.Release request) {
+		LockAttempt attempt = request.attempt();
+		LockEntry entry = request.entry();
+		if (entry != null) {
+			return call(entry::release).whenComplete((found, ex) -> released(request, true, ex));
+		}
+		return call(() -> backend(attempt).withdraw(attempt)).whenComplete((gone, ex) -> released(request, gone, ex))
+			.thenApply((gone) -> Ownership.HELD);
+	}
+
+	private void released(Effect.Release request, @Nullable Boolean gone, @Nullable Throwable failure) {
+		LockAttempt attempt = request.attempt();
+		boolean retry = failure != null && this.lines.size() <= MAX_PENDING_RELEASES;
+		if (failure != null) {
+			debug("Lock " + attempt.description() + " could not be released" + (retry ? " yet" : ""), failure);
+		}
+		onAnswer(line(attempt.name(), request.entry()),
+				new Event.Released(attempt, (failure == null) ? gone : retry ? null : Boolean.TRUE));
+	}
+
+	/** Log a failure on a thread that must not be blocked. */
+	private void debug(String message, Throwable failure) {
+		if (logger.isDebugEnabled()) {
+			this.scheduler.execute(() -> logger.debug(message, failure));
+		}
+	}
+
+	private void listen(Effect.Listen request) {
+		try {
+			request.subscription()
+				.complete(this.backends.require(request.mode())
+					.onRelease(request.name(), () -> onAnswer(request.name(), new Event.Signal())));
+		}
+		catch (RuntimeException | Error ex) {
+			logger.debug("The releases of lock name " + request.name() + " are not signalled", ex);
+		}
+	}
+
+	private LockBackend backend(LockAttempt attempt) {
+		return this.backends.require(attempt.mode());
+	}
+
+	/** Send a request. The stage reports every failure, also a missing stage. */
+	static <T> CompletionStage<T> call(Supplier<CompletionStage<T>> request) {
+		try {
+			return Objects.requireNonNull(request.get(),
+					"The lock backend has returned null instead of a CompletionStage");
+		}
+		catch (RuntimeException | Error ex) {
+			return CompletableFuture.failedFuture(ex);
+		}
+	}
+
+	public static Throwable cause(Throwable failure) {
+		return (failure instanceof CompletionException && failure.getCause() != null) ? failure.getCause() : failure;
+	}
+
+	/** Wait for an answer, and throw its failure as it is. */
+	public static <T extends @Nullable Object> T join(CompletionStage<T> answer) {
+		try {
+			return answer.toCompletableFuture().join();
+		}
+		catch (CompletionException ex) {
+			if (ex.getCause() instanceof RuntimeException reason) {
+				throw reason;
+			}
+			throw ex;
+		}
+	}
+
+	// Time
+
+	/**
+	 * Send a tick to each line that needs one. If a lease has to be renewed, all those
+	 * that will have to be renewed soon go along with it, in few requests.
+	 * @return when to do that again
+	 */
+	private long tick() {
+		long now = this.scheduler.now();
+		boolean renewing = this.lines.values()
+			.stream()
+			.anyMatch((line) -> line.next() <= now && line.renewFrom() <= now);
+		Map<LockBackend, List<Effect.Renew>> due = new LinkedHashMap<>();
+		long next = Long.MAX_VALUE;
+		for (Map.Entry<Object, LockLine> entry : this.lines.entrySet()) {
+			LockLine line = entry.getValue();
+			if (line.next() <= now || (renewing && line.renewFrom() <= now)) {
+				for (Effect effect : change(entry.getKey(), new Event.Tick())) {
+					if (effect instanceof Effect.Renew renew) {
+						holding(renew.caller()).report(LeaseEvent.RENEWING, this.scheduler::report);
+						if (renew.attempt().shared()) {
+							renewLater(List.of(renew));
+						}
+						else {
+							due.computeIfAbsent(backend(renew.attempt()), (backend) -> new ArrayList<>()).add(renew);
+						}
+					}
+					else {
+						carryOut(effect, this.scheduler);
+					}
+				}
+			}
+			next = Math.min(next, line.next());
+		}
+		due.forEach((backend, renewals) -> {
+			int size = backend.renewalBatchSize();
+			for (int i = 0; i < renewals.size(); i += size) {
+				renewLater(renewals.subList(i, Math.min(i + size, renewals.size())));
+			}
+		});
+		return next;
+	}
+
+	private void renewLater(List<Effect.Renew> batch) {
+		try {
+			renewalThreads(batch.get(0).attempt()).execute(() -> renew(batch));
+		}
+		catch (RuntimeException | Error ex) {
+			batch.forEach((request) -> renewed(request, this.scheduler.now(), null, ex));
+		}
+	}
+
+	private Executor renewalThreads(LockAttempt attempt) {
+		return (this.renewals instanceof RenewalThreads own && !backend(attempt).equals(this.backends.efficiency()))
+				? own.ofSecondStore() : this.renewals;
+	}
+
+	// Shutdown
+
+	/**
+	 * Begin to release a lease. Connections stay open until {@link #endRelease()}.
+	 * @return whether the store is so far behind that the caller must wait for its answer
+	 */
+	public boolean beginRelease() {
+		return this.releasing.incrementAndGet() > MAX_PENDING_RELEASES;
+	}
+
+	public void endRelease() {
+		this.releasing.decrementAndGet();
+	}
+
+	/** Return whether no caller holds a lock or waits for one. */
+	public boolean isIdle() {
+		return this.releasing.get() == 0 && this.lines.values().stream().noneMatch(LockLine::isUsed);
+	}
+
+	public List<Holding> holders() {
+		return this.lines.values()
+			.stream()
+			.map(LockLine::holder)
+			.filter(Objects::nonNull)
+			.map(LockLines::holding)
+			.toList();
+	}
+
+	/** Return the locks that callers hold or wait for. */
+	public List<LocalLock> locks() {
+		List<LocalLock> locks = new ArrayList<>();
+		long now = this.scheduler.now();
+		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
+			Hold hold = line.hold();
+			if (hold != null) {
+				FencingToken token = holding(hold.caller()).comparedToken();
+				locks.add(new LocalLock(shown(holding(hold.caller())), holding(hold.caller()).thread(),
+						hold.attempt().owner(), (token != null) ? token.value() : null, millis(now - hold.since()),
+						millis(hold.remaining(now)), line.confirmed(), null));
+			}
+			line.waiting()
+				.forEach((caller) -> locks
+					.add(new LocalLock(shown((Waiting) caller), ((Waiting) caller).thread(), null, null,
+							millis(now - caller.since()), millis(caller.deadline() - now), 0, line.knownHolder(now))));
+			return line;
+		}));
+		return locks;
+	}
+
+	/**
+	 * Return a request with the key of its permit, under which the store shows it too.
+	 */
+	private LockRequest shown(Client caller) {
+		LockRequest request = caller.request();
+		return (request.permits() > 1) ? request.withKey(this.names.key(caller.name())) : request;
+	}
+
+	private static Duration millis(long nanos) {
+		return Duration.ofMillis(Math.max(0, TimeUnit.NANOSECONDS.toMillis(nanos)));
+	}
+
+	/**
+	 * End a lease whose critical section still runs, and release its lock.
+	 * @param owner the owner of its entry
+	 * @param cause the reason for the holder
+	 * @return whether a caller of this process held that entry
+	 */
+	public boolean revoke(String key, String owner, RuntimeException cause) {
+		String name = this.names.of(key);
+		List<Hold> holds = this.lines.values()
+			.stream()
+			.map(LockLine::hold)
+			.filter(Objects::nonNull)
+			.filter((hold) -> hold.attempt().name().equals(name) && StoredOwner.matches(owner, hold.attempt().owner()))
+			.toList();
+		holds.forEach((hold) -> holding(hold.caller()).lose(cause));
+		return !holds.isEmpty();
+	}
+
+	/** Stop renewing a lock, and leave its entry in the store until the holder leaves. */
+	public void forsake(Holding holder) {
+		this.lines.computeIfPresent(line(holder), (key, line) -> {
+			holder.forsaken(line.minHoldEnd());
+			return line;
+		});
+		on(line(holder), new Event.Forsake(holder));
+	}
+
+	public boolean isClosed() {
+		return this.timer.isClosed();
+	}
+
+	/**
+	 * End the timer, and refuse the callers that would wait for it. Leases that are still
+	 * held are not renewed any longer.
+	 */
+	@Override
+	public void close() {
+		this.timer.close();
+		refuseWaiting();
+		if (this.renewals instanceof RenewalThreads own) {
+			own.close();
+		}
+	}
+
+	/** Refuse the waiting callers, because the application is shutting down. */
+	public void refuseWaiting() {
+		List<Caller> waiting = new ArrayList<>();
+		this.lines.keySet().forEach((name) -> this.lines.computeIfPresent(name, (key, line) -> {
+			waiting.addAll(line.waiting());
+			return line;
+		}));
+		waiting.forEach((caller) -> refuse((Waiting) caller));
+	}
+
+	private void refuse(Waiting caller) {
+		caller.refuse(shuttingDown(caller.request()), null);
+		cancel(caller);
+	}
+
+	public static LockUnavailableException shuttingDown(LockRequest request) {
+		return new LockUnavailableException("Lock " + request.description()
+				+ " is not acquired: the application is shutting down. To finish queued "
+				+ "@Async calls first, shut their executor down in a ContextClosedEvent listener", null, false);
+	}
+
+	/** Lets a line handle one event. */
+	private final class Change implements BiFunction<Object, @Nullable LockLine, @Nullable LockLine> {
+
+		private final Event event;
+
+		private List<Effect> effects = List.of();
+
+		Change(Event event) {
+			this.event = event;
+		}
+
+		@Override
+		public @Nullable LockLine apply(Object key, @Nullable LockLine present) {
+			if (present == null && !(this.event instanceof Event.Enter || this.event instanceof Event.Leave
+					|| this.event instanceof Event.Discard || this.event instanceof Event.Join
+					|| this.event instanceof Event.Unshare)) {
+				return null;
+			}
+			LockLine line = (present != null) ? present : LockLines.this.factory
+				.apply((key instanceof ReaderEntry reader) ? reader.share().attempt().name() : (String) key);
+			this.effects = line.on(this.event, LockLines.this.scheduler.now());
+			return line.isIdle() ? null : line;
+		}
+
+	}
+
+	/** A caller or a holder of one line. Its methods must not block. */
+	interface Client extends Holder {
+
+		/** Return the full name of the lock. */
+		String name();
+
+		/** Return the name of the thread that has asked for the lock. */
+		String thread();
+
+	}
+
+	/** A caller in a queue. Its {@link #hold} returns a {@link Holding}. */
+	public interface Waiting extends Client, Caller {
+
+		/** Return what sends the caller's requests for the lock, which may block. */
+		Executor requests();
+
+		boolean isWaiting();
+
+		void grant();
+
+		/**
+		 * Refuse the caller, unless it has been answered.
+		 * @param failure {@code null} if the lock is busy, or the caller was cancelled
+		 */
+		void refuse(@Nullable Throwable failure, @Nullable LockHolder holder);
+
+	}
+
+	/** The holder of a lock. */
+	public interface Holding extends Client {
+
+		LockEntry entry();
+
+		@Nullable FencingToken comparedToken();
+
+		boolean isClosed();
+
+		boolean isObserved();
+
+		/** Tell the observers on this thread, which they may block. */
+		default void report(LeaseEvent event) {
+			report(event, Runnable::run);
+		}
+
+		void report(LeaseEvent event, Executor executor);
+
+		/**
+		 * Learn that the line is about to forget the entry.
+		 * @param minHoldEnd the time before which it must not be released
+		 */
+		void forsaken(long minHoldEnd);
+
+		/** Learn why a renewal has failed, or that the store has responded. */
+		void renewed(@Nullable Throwable failure);
+
+		/** Receive the result of a request for another ttl. */
+		void extended(@Nullable Ownership found, @Nullable Throwable failure);
+
+		/**
+		 * Learn that the line has ended the lease.
+		 * @param found the state of the entry in the store
+		 * @param executor notifies the listeners, which may block
+		 */
+		void lose(Ownership found, Executor executor);
+
+		/** End the lease, and release its lock. This method may block. */
+		void lose(RuntimeException cause);
+
+	}
+
+	/**
+	 * The result of leaving a lock.
+	 *
+	 * @param late whether the lease had ended before
+	 * @param handedOver whether the next caller of this process gets the entry
+	 * @param answer the state of the entry when the store released or kept it
+	 */
+	public record Departure(boolean late, boolean handedOver, CompletableFuture<Ownership> answer) {
+	}
+
+}

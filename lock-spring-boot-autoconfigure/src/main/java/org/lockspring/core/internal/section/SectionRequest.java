@@ -1,0 +1,89 @@
+package org.lockspring.core.internal.section;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockRequest;
+import org.lockspring.core.LockSettings;
+import org.lockspring.core.internal.lease.LockEngine;
+
+/**
+ * The locks that one call wants.
+ *
+ * @param requests one request for each key, in the order of the keys
+ * @param separateWaitTimes whether each lock has its own wait time, instead of the
+ * shortest one
+ * @param since when the wait times began
+ */
+public record SectionRequest(List<LockRequest> requests, Use use, boolean separateWaitTimes, long since) {
+
+	/**
+	 * Check the requests of a call that begins now. Of two requests for one key, the
+	 * lease with a token can serve both.
+	 * @throws org.lockspring.LockKeyException if the call exceeds a limit
+	 */
+	public static SectionRequest of(LockEngine engine, List<LockRequest> requests, Use use, boolean separateWaitTimes) {
+		engine.settings().limits().check(requests);
+		long now = engine.scheduler().now();
+		if (requests.size() == 1) {
+			return new SectionRequest(List.copyOf(requests), use, true, now);
+		}
+		Map<String, LockRequest> byKey = new TreeMap<>();
+		requests.forEach((request) -> byKey.merge(request.key(), request, SectionRequest::stricter));
+		return new SectionRequest(List.copyOf(byKey.values()), use, separateWaitTimes, now);
+	}
+
+	private static LockRequest stricter(LockRequest one, LockRequest other) {
+		requireSamePermits(one, other);
+		return (other.mode().compareTo(one.mode()) > 0 || (one.shared() && !other.shared())) ? other : one;
+	}
+
+	/** Callers with different numbers of permits would not exclude each other. */
+	static void requireSamePermits(LockRequest request, LockRequest other) {
+		if (request.permits() != other.permits()) {
+			throw new InvalidLockDefinitionException(
+					"Lock " + request.description(), "it was requested with %d and with %d permits in one call"
+						.formatted(request.permits(), other.permits()),
+					"Use the same number of permits for each request of a key");
+		}
+	}
+
+	/** Complete those of the requests that the call has to acquire. */
+	List<LockRequest> complete(List<LockRequest> missing, LockSettings settings) {
+		List<LockRequest> complete = new ArrayList<>(missing.size());
+		missing.forEach((request) -> complete.add(settings.complete(request)));
+		if (!this.separateWaitTimes) {
+			complete.stream()
+				.map((request) -> Objects.requireNonNull(request.waitTime()))
+				.min(Duration::compareTo)
+				.ifPresent((shortest) -> complete.replaceAll((request) -> request.withWaitTime(shortest)));
+		}
+		return complete;
+	}
+
+	/** The way in which the caller uses its leases. */
+	public enum Use {
+
+		/**
+		 * It runs a callback, which may also run under a sender's lock, or without one.
+		 */
+		CALLBACK,
+
+		/**
+		 * It returns a lease of its own, which it may give to another thread. The lease
+		 * owns the lock, so the acquiring thread re-enters it only with
+		 * {@code CurrentLock.with}.
+		 */
+		HANDLE,
+
+		/** As {@link #HANDLE}, and it re-enters no lock. */
+		DETACHED
+
+	}
+
+}

@@ -1,0 +1,47 @@
+package org.lockspring.core.internal.section;
+
+import java.util.Optional;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
+import org.lockspring.LockNotAcquiredException;
+import org.lockspring.core.LockCallback;
+
+/** The callback of a call that is skipped if its own lock is busy. */
+public final class TriedCallback<T extends @Nullable Object, E extends Throwable> implements LockCallback<T, E> {
+
+	private final LockCallback<T, E> callback;
+
+	private volatile boolean begun;
+
+	public TriedCallback(LockCallback<T, E> callback) {
+		this.callback = callback;
+	}
+
+	@Override
+	public T doWithLock(LockLease lease) throws E {
+		this.begun = true;
+		return this.callback.doWithLock(lease);
+	}
+
+	/**
+	 * Return the result of a skipped call, or rethrow an exception that has another
+	 * meaning.
+	 */
+	public <R> Optional<R> skipped(LockNotAcquiredException ex) {
+		// The callback may throw it too, for another lock
+		if (this.begun) {
+			throw ex;
+		}
+		requireBusy(ex);
+		return Optional.empty();
+	}
+
+	/** An interrupt is not an answer to the question whether the lock is busy. */
+	public static void requireBusy(LockNotAcquiredException ex) {
+		if (Thread.currentThread().isInterrupted()) {
+			throw ex;
+		}
+	}
+
+}

@@ -1,9 +1,0 @@
-package org.lockspring.internal.base.lease;
-
-/** A lease participant that is told why a blocking call of a template has failed. */
-public interface FailureListener {
-
-	/** Called on the thread of the caller, which receives the exception next. */
-	void failed(RuntimeException failure);
-
-}

@@ -1,7 +1,0 @@
-/**
- * Keeps locks from losing the records of Spring Kafka's listeners.
- */
-@NullMarked
-package org.lockspring.internal.listener.kafka;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,30 @@
+package org.lockspring.jdbc.internal;
+
+import java.util.regex.Pattern;
+
+/** The settings that change what fencing may do, as the driver shows them in its URL. */
+public enum DriverSetting {
+
+	/**
+	 * MariaDB's driver takes one ended connection for a dead server, and moves to another
+	 * host, if it knows one. In the mode for Aurora, it finds the others itself.
+	 */
+	FAILOVER("jdbc:mariadb:(?:aurora:|[a-z-]+://[^?]*,)"),
+
+	/** It sends a lost transaction again, and ignores the update counts. */
+	REPLAY("jdbc:mariadb:[a-z-]+://.*[?&]transactionReplay=true"),
+
+	/** MySQL's driver closes the connection instead of cancelling a statement. */
+	FATAL_TIMEOUT("jdbc:mysql.*[?&]queryTimeoutKillsConnection=(?i:true|yes)");
+
+	private final Pattern url;
+
+	DriverSetting(String url) {
+		this.url = Pattern.compile(url);
+	}
+
+	public boolean isIn(String url) {
+		return this.url.matcher(url).lookingAt();
+	}
+
+}

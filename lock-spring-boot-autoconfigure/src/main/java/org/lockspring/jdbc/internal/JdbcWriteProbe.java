@@ -1,0 +1,110 @@
+package org.lockspring.jdbc.internal;
+
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Savepoint;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+import javax.sql.DataSource;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlText;
+import org.lockspring.sql.SqlTrait;
+import org.lockspring.transaction.internal.WriteProbe;
+
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Probes JDBC and JPA transactions. In doubt, a transaction has written. */
+public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe {
+
+	private static final Log logger = LogFactory.getLog(JdbcWriteProbe.class);
+
+	@Override
+	public BooleanSupplier watch(TransactionStatus transaction) {
+		if (!(transaction instanceof DefaultTransactionStatus status)
+				|| !(status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc)
+				|| !jdbc.hasConnectionHolder()) {
+			return () -> true;
+		}
+		ConnectionHolder holder = jdbc.getConnectionHolder();
+		boolean plain = jdbc.getClass().getPackage().equals(ConnectionHolder.class.getPackage());
+		// A first query could connect before the application has chosen its tenant
+		boolean connected = plain && ReplicaReads.lazyProxyOf(holder) == null;
+		List<String> before = (connected || !isRouted(holder)) ? query(holder, SqlText.WRITE_COUNTERS) : List.of();
+		return () -> {
+			if (!plain && !status.isRollbackOnly()) {
+				status.flush();
+			}
+			boolean written = before.isEmpty() ? query(holder, SqlText.HAS_NOT_WRITTEN).isEmpty()
+					: !before.equals(query(holder, SqlText.WRITE_COUNTERS));
+			return written && !isLost(holder);
+		};
+	}
+
+	/** An outage says nothing about the application, and nothing commits after it. */
+	private static boolean isLost(ConnectionHolder holder) {
+		try {
+			return holder.getConnection().isClosed();
+		}
+		catch (SQLException | RuntimeException ex) {
+			return LostTransactions.isDisconnection(ex);
+		}
+	}
+
+	private static boolean isRouted(ConnectionHolder holder) {
+		return TransactionSynchronizationManager.getResourceMap()
+			.entrySet()
+			.stream()
+			.anyMatch((bound) -> holder.equals(bound.getValue()) && bound.getKey() instanceof DataSource dataSource
+					&& Routing.isPossible(dataSource));
+	}
+
+	/** Return the last column of each row; nothing if the query is missing or fails. */
+	private List<String> query(ConnectionHolder holder, SqlText text) {
+		try {
+			Connection connection = holder.getConnection();
+			DatabaseMetaData database = connection.getMetaData();
+			SqlDialect dialect = this.tables.get()
+				.in(database.getDatabaseProductName(), database.getDatabaseProductVersion())
+				.dialect();
+			String sql = dialect.text(text);
+			return sql.isEmpty() ? List.of() : query(connection, sql, dialect.has(SqlTrait.ABORTS_ON_ERROR));
+		}
+		catch (SQLException | RuntimeException | LinkageError ex) {
+			logger.debug("It is not known whether a transaction has written", ex);
+			return List.of();
+		}
+	}
+
+	private static List<String> query(Connection connection, String sql, boolean abortsOnError) throws SQLException {
+		Savepoint before = abortsOnError ? connection.setSavepoint() : null;
+		try (Statement statement = connection.createStatement(); ResultSet rows = statement.executeQuery(sql)) {
+			List<String> values = new ArrayList<>();
+			while (rows.next()) {
+				values.add(rows.getString(rows.getMetaData().getColumnCount()));
+			}
+			return values;
+		}
+		catch (SQLException ex) {
+			LostTransactions.failed(connection, ex);
+			if (before != null) {
+				connection.rollback(before);
+			}
+			throw ex;
+		}
+	}
+
+}

@@ -1,0 +1,81 @@
+package org.lockspring.jdbc.internal;
+
+import java.lang.reflect.UndeclaredThrowableException;
+import java.sql.Connection;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+
+import org.springframework.core.InfrastructureProxy;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/**
+ * An ordinary Spring transaction around one statement, on the connection that the
+ * statement already has. It is therefore fenced by the same rules as any other.
+ */
+record StatementTransaction(DataSource dataSource, Connection connection,
+		Consumer<ConfigurableTransactionManager> fence) {
+
+	@Nullable Object run(CurrentLock.Callback<@Nullable Object, Throwable> statement) throws Throwable {
+		// Spring suspends all other holders itself. This is the one of a completed JPA
+		// transaction
+		Object holder = (TransactionSynchronizationManager
+			.getResource(this.dataSource) instanceof ConnectionHolder bound && !bound.isSynchronizedWithTransaction())
+					? TransactionSynchronizationManager.unbindResource(this.dataSource) : null;
+		DataSourceTransactionManager manager = new DataSourceTransactionManager(
+				new Borrowed(this.dataSource, this.connection));
+		this.fence.accept(manager);
+		TransactionTemplate transaction = new TransactionTemplate(manager);
+		transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+		transaction.setName("auto-commit statement");
+		try {
+			return transaction.<@Nullable Object>execute((status) -> {
+				try {
+					return statement.run();
+				}
+				catch (Throwable ex) {
+					throw new UndeclaredThrowableException(ex);
+				}
+			});
+		}
+		catch (UndeclaredThrowableException | TransactionException ex) {
+			// The caller expects the driver's exception, also for a constraint that fails
+			// the commit
+			throw Objects.requireNonNullElse(ex.getCause(), ex);
+		}
+		finally {
+			if (holder != null) {
+				TransactionSynchronizationManager.bindResource(this.dataSource, holder);
+			}
+		}
+	}
+
+	/** One connection, which Spring binds as that of the whole data source. */
+	private static final class Borrowed extends SingleConnectionDataSource implements InfrastructureProxy {
+
+		private final DataSource origin;
+
+		Borrowed(DataSource origin, Connection connection) {
+			super(connection, true);
+			this.origin = origin;
+		}
+
+		@Override
+		public Object getWrappedObject() {
+			return this.origin;
+		}
+
+	}
+
+}

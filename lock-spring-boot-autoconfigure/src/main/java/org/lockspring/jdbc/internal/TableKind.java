@@ -1,0 +1,36 @@
+package org.lockspring.jdbc.internal;
+
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlDatabase;
+
+/** The tables of the library. */
+public enum TableKind {
+
+	ENTRY("lock_entry", "lock"),
+
+	FENCE("lock_fence", "fence"),
+
+	RUN("lock_run", "run");
+
+	private final String defaultName;
+
+	private final String script;
+
+	TableKind(String defaultName, String script) {
+		this.defaultName = defaultName;
+		this.script = script;
+	}
+
+	public String name(LockTables tables) {
+		return tables.rename(this.defaultName);
+	}
+
+	String create(SqlDatabase database) {
+		return database.createStatement(this.script);
+	}
+
+	public String creationRemedy(SqlDatabase database) {
+		return database.creationRemedy(this.script, "lock.tables.initialize");
+	}
+
+}

@@ -1,0 +1,222 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+import org.lockspring.fencing.internal.InnerCommits;
+import org.lockspring.jdbc.internal.DriverSetting;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OwnerColumn;
+import org.lockspring.jdbc.internal.RowBlockedException;
+import org.lockspring.jdbc.internal.UnusableTableException;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlKey;
+import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.SqlText;
+import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.TransactionConflictException;
+
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DataIntegrityViolationException;
+
+/**
+ * Makes {@linkplain FenceClaim claims} on the connections of one session.
+ */
+public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions added) {
+
+	FenceTable(JdbcSession session, OwnerColumn owners) {
+		this(session, owners, ClaimAdditions.NONE);
+	}
+
+	FenceTable withTimeout(Duration timeout) {
+		return new FenceTable(this.session.withTimeout(timeout), this.owners, this.added);
+	}
+
+	FenceTable with(ClaimAdditions further) {
+		return new FenceTable(this.session, this.owners, this.added.and(further));
+	}
+
+	FenceTable with(Map<String, ?> parameters) {
+		return with(ClaimAdditions.of(List.of(), parameters));
+	}
+
+	/** Return whether the table exists, without an effect on an open transaction. */
+	public boolean exists() {
+		try {
+			return !this.session.query("{fence_exists}").isEmpty();
+		}
+		catch (UnusableTableException ex) {
+			return false;
+		}
+	}
+
+	/** Return whether the transaction sees a newer token, without locking its row. */
+	public boolean hasNewer(FenceClaim claim) {
+		return !this.session.query("{fence_select} AND token > :token AND {may_scan}", row(claim)).isEmpty();
+	}
+
+	/**
+	 * Return whether a claim is known to wait for another transaction. Does not wait, and
+	 * needs auto-commit. Avoids errors where it can, because servers and drivers log
+	 * them.
+	 */
+	boolean isBlocked(FenceClaim claim) {
+		SqlDialect dialect = this.session.dialect();
+		Map<String, ?> row = row(claim);
+		if (dialect.text(SqlText.FENCE_TRY_LOCK).isEmpty() || !this.session.query("{fence_try_lock}", row).isEmpty()) {
+			return false;
+		}
+		if (dialect.text(SqlText.FENCE_TRY_INSERT).isEmpty()) {
+			return !this.session.queryAt(Connection.TRANSACTION_READ_UNCOMMITTED, "{fence_select}", row).isEmpty();
+		}
+		try {
+			return !this.session.query("{fence_select}", row).isEmpty()
+					|| this.session.update("{fence_try_insert}", row) == 0;
+		}
+		catch (RowBlockedException ex) {
+			return true;
+		}
+	}
+
+	public void require() {
+		this.session.query("{fence_select}", Map.of("resource", new SqlKey("?")));
+		this.session.verifyServer();
+	}
+
+	/**
+	 * Claim a resource in an open transaction.
+	 * @param hasRead whether the transaction may have read data
+	 * @param expired whether the lease is known to have ended. Its claim avoids the error
+	 * of a refusal, which leaves the row locked without a mark until the next statement
+	 * @throws CannotAcquireLockException if the transaction's snapshot is older than the
+	 * newest claim
+	 */
+	void claimInTransaction(FenceClaim claim, boolean hasRead, boolean expired) {
+		if (hasRead && this.session.mayHaveStaleSnapshot()) {
+			requireNewSnapshot(claim);
+		}
+		if (expired) {
+			claimAndCount(claim, false);
+		}
+		else {
+			claim(claim, false);
+		}
+	}
+
+	/**
+	 * Claim a resource with one request, unless a newer holder has recorded a commit.
+	 * @return {@code false} if the claim was refused, or the database cannot do that
+	 */
+	boolean claimAndCheck(FenceClaim claim) {
+		SqlDialect dialect = this.session.dialect();
+		return dialect.has(SqlTrait.ABORTS_ON_ERROR) && !dialect.text(SqlText.FENCE_CLAIM).isEmpty()
+				&& claimAndCheck("{fence_claim}", claim);
+	}
+
+	/** The same with another statement than {@link SqlText#FENCE_CLAIM}. */
+	boolean claimAndCheck(String statement, FenceClaim claim) {
+		this.session.verifyServer();
+		FenceClaim inner = new FenceClaim(InnerCommits.of(claim.resource()), claim.token(), claim.namespace(), true);
+		Map<String, Object> row = new HashMap<>(row(claim));
+		row.put("inner", new SqlKey(inner.key()));
+		// The first statement cannot see what was committed while it waited for the row
+		return this.session.updateTwice(upsert(statement), row) > 0;
+	}
+
+	/** Claim with one statement, and return whether it has changed the row. */
+	boolean upsert(String statement, FenceClaim claim) {
+		this.session.verifyServer();
+		return this.session.update(upsert(statement), row(claim)) > 0;
+	}
+
+	private String upsert(String statement) {
+		return this.added.upsert(statement, this.session.dialect());
+	}
+
+	/**
+	 * Compare the transaction's snapshot with the newest claim, as other databases do.
+	 */
+	private void requireNewSnapshot(FenceClaim claim) {
+		Map<String, ?> row = row(claim);
+		this.session.insertUnlessPresent(this.added.insert(), row);
+		List<SqlRow> newest = this.session.query("{fence_select_newest}", row);
+		// After the wait: this query takes the snapshot if there is none yet
+		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
+		if (!claim.isCurrent(snapshot, newest)) {
+			throw new TransactionConflictException(("The transaction has read data before it claimed '%s', and another "
+					+ "holder has changed data since")
+				.formatted(claim.resource()));
+		}
+	}
+
+	/**
+	 * Claim a resource.
+	 * @param autoCommit whether each statement is a transaction
+	 */
+	void claim(FenceClaim claim, boolean autoCommit) {
+		// After a refusal, this restores the additions, and finds the reason
+		if (!this.session.isInnoDb() || !claimAtOnce(claim)) {
+			claimAndCount(claim, autoCommit);
+		}
+	}
+
+	private boolean claimAtOnce(FenceClaim claim) {
+		this.session.verifyServer();
+		try {
+			this.session.update(this.added.claimOrFail(), row(claim));
+			return true;
+		}
+		catch (DataIntegrityViolationException ex) {
+			return false; // InnoDB has undone only this statement
+		}
+	}
+
+	private void claimAndCount(FenceClaim claim, boolean autoCommit) {
+		this.session.verifyServer();
+		Map<String, ?> row = row(claim);
+		boolean claimed = this.session.dialect().text(SqlText.FENCE_UPSERT).isEmpty()
+				? insertAndUpdate(claim, row, autoCommit) : this.session.update(upsert("{fence_upsert}"), row) > 0;
+		if (!claimed) {
+			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
+		}
+	}
+
+	private boolean insertAndUpdate(FenceClaim claim, Map<String, ?> row, boolean autoCommit) {
+		// An UPDATE without a row could lock a gap, and block the INSERT of others
+		if ((autoCommit || !this.session.dialect().has(SqlTrait.LOCKS_GAPS))
+				&& this.session.update("{fence_update}", row) > 0) {
+			return true;
+		}
+		if (this.session.dialect().has(SqlTrait.LOCKS_GAPS) && DriverSetting.REPLAY.isIn(this.session.url())) {
+			insertOrFail(claim, row);
+		}
+		else {
+			this.session.insertUnlessPresent(this.added.insert(), row);
+		}
+		return this.session.update("{fence_update}", row) > 0;
+	}
+
+	private void insertOrFail(FenceClaim claim, Map<String, ?> row) {
+		try {
+			this.session.update(this.added.insertOrFail(), row);
+		}
+		catch (DataIntegrityViolationException ex) {
+			claim.requireAccepted(this.session.query("{fence_select_newest}", row), this.session.database().tables());
+			throw ex;
+		}
+	}
+
+	private Map<String, ?> row(FenceClaim claim) {
+		Map<String, Object> row = claim.parameters(this.owners.width(this.session));
+		if (!this.added.parameters().isEmpty()) {
+			row = new HashMap<>(row);
+			row.putAll(this.added.parameters());
+		}
+		return row;
+	}
+
+}

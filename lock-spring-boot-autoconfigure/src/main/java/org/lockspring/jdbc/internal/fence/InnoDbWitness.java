@@ -1,0 +1,81 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+
+import org.lockspring.LockUnavailableException;
+import org.lockspring.jdbc.internal.DriverSessions;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.fence.InnoDbInspection.Activity;
+import org.lockspring.jdbc.internal.fence.InnoDbInspection.Owner;
+import org.lockspring.jdbc.internal.fence.InnoDbInspection.Row;
+import org.lockspring.transaction.internal.Testimony;
+
+/**
+ * One part of {@link WitnessRows}. InnoDB keeps its lock throughout a rollback, which can
+ * take long, so a borrower also looks at what the owner's session is doing.
+ *
+ * @param connection the id of that session
+ * @param user its user, or empty if that is unknown
+ */
+record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, long connection,
+		String user) implements Witness {
+
+	private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+	private static final Duration PAUSE = Duration.ofMillis(100);
+
+	@Override
+	public Testimony ask(JdbcSession session, BooleanSupplier confirmed) {
+		ClaimDeadline deadline = ClaimDeadline.after(MAX_WAIT);
+		while (true) {
+			Owner owner = this.inspection.findOwner(session, this.connection);
+			Row row = this.inspection.test(session, this.rows.parameters(this.part));
+			if (row != Row.LOCKED) {
+				return withoutLock(session, owner, row);
+			}
+			if (owner.activity() != Activity.BUSY) {
+				return withLock(session, owner.activity(), confirmed);
+			}
+			// The statement may be a deadlock's victim. Only a successor could profit
+			if (confirmed.getAsBoolean()) {
+				return Testimony.HELD;
+			}
+			if (deadline.hasPassed()) {
+				throw new LockUnavailableException(("Another transaction is open under the same lock, which the "
+						+ "store does not confirm, and its connection was busy for %d s. Perhaps it waits for a row that this transaction has changed. "
+						+ "Let the threads that share a lease change different rows, or work one after the other")
+					.formatted(MAX_WAIT.toSeconds()), null, true);
+			}
+			deadline.pause(PAUSE);
+		}
+	}
+
+	private Testimony withLock(JdbcSession session, Activity activity, BooleanSupplier confirmed) {
+		return switch (activity) {
+			case IDLE -> Testimony.HELD;
+			case KILLED -> Testimony.LOST;
+			case HIDDEN, BUSY -> confirmed.getAsBoolean() ? Testimony.HELD : Testimony.DOUBTFUL;
+			// A user sees all its own sessions
+			case UNLISTED -> (!this.user.isEmpty() && this.user.equals(session.withConnection(DriverSessions::user)))
+					? Testimony.LOST : Testimony.NONE;
+		};
+	}
+
+	private Testimony withoutLock(JdbcSession session, Owner owner, Row row) {
+		boolean lasting = this.part == WitnessRows.LASTING;
+		if (row == Row.UNKNOWN || (row == Row.ABSENT && owner.mayBeElsewhere())) {
+			return Testimony.NONE;
+		}
+		// The borrower has locked the row or its gap now
+		this.rows.spoil();
+		if (lasting) {
+			return (row == Row.FREE || owner.activity() != Activity.UNLISTED) ? Testimony.LOST : Testimony.DOUBTFUL;
+		}
+		// After a rollback to a savepoint, the owner's next claim may wait for that gap
+		return (owner.activity() != Activity.KILLED
+				&& this.inspection.test(session, this.rows.parameters(WitnessRows.RENAMED)) == Row.LOCKED)
+						? Testimony.NONE : Testimony.DOUBTFUL;
+	}
+
+}

@@ -1,0 +1,253 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.report.AlreadyLogged;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.jdbc.internal.AutoCommitDataSource;
+import org.lockspring.jdbc.internal.ForeignTransactions;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.LockFailure;
+import org.lockspring.jdbc.internal.OpenTransaction;
+import org.lockspring.jdbc.internal.OwnerColumn;
+import org.lockspring.jdbc.internal.RowBlockedException;
+import org.lockspring.jdbc.internal.TableKind;
+import org.lockspring.jdbc.internal.UnusableTableException;
+import org.lockspring.sql.LockTables;
+import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.ClaimWait;
+import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.TerminationSettings;
+
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.QueryTimeoutException;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Sends the claims of one guard, and explains their failures. */
+public final class JdbcClaims {
+
+	private static final String REMEDY = "On PostgreSQL, MySQL and MariaDB, set " + TerminationSettings.PROPERTY
+			+ "=true to end the transactions of stalled holders. Otherwise, end it in the database";
+
+	/** A driver's timer may fire slightly early. */
+	private static final Duration TIMER_PRECISION = Duration.ofMillis(100);
+
+	private final DataSource dataSource;
+
+	private final LockTables tables;
+
+	private final Duration claimTimeout;
+
+	private final AutoCommitDataSource autoCommit;
+
+	private final Reporter reporter;
+
+	private final OwnerColumn owners = new OwnerColumn("lock_fence");
+
+	private final SingletonSupplier<FenceTable> table;
+
+	private final BlockedKeys blocked;
+
+	private final Witnesses witnesses;
+
+	private volatile @Nullable StaleTransactions stale;
+
+	public JdbcClaims(DataSource dataSource, LockTables tables, Duration claimTimeout, AutoCommitDataSource autoCommit,
+			Witnesses witnesses, Reporter reporter) {
+		this.witnesses = witnesses;
+		this.dataSource = dataSource;
+		this.tables = tables;
+		this.claimTimeout = claimTimeout;
+		this.autoCommit = autoCommit;
+		this.reporter = reporter;
+		this.table = SingletonSupplier.of(() -> table(dataSource));
+		this.blocked = new BlockedKeys(dataSource);
+	}
+
+	/** Begin to end stale transactions. */
+	public void terminate(TerminationSettings settings) {
+		this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings.pools(), this.claimTimeout,
+				this.reporter);
+	}
+
+	public Optional<StaleTransactions> stale() {
+		return Optional.ofNullable(this.stale);
+	}
+
+	/**
+	 * Claim outside of the thread's transaction.
+	 * @param connected whether the thread has a connection
+	 */
+	public void claimAndCommit(FenceClaim claim, boolean connected, ClaimStatements statements) {
+		try {
+			// A second connection for each caller could exhaust the pool
+			if (connected && table().session().withConnection(Connection::getAutoCommit)) {
+				this.autoCommit.retry(() -> claimAndCommit(table(), claim, statements));
+			}
+			else {
+				this.blocked.await(claim, timeout(), isBlocked(claim, statements));
+				this.autoCommit.callRepeatable((session) -> {
+					if (isForeign(session)) {
+						this.reporter.report(ForeignTransactions.surrounds(claim.resource()));
+					}
+					return claimAndCommit(table(session), claim, statements);
+				});
+			}
+			this.blocked.claimed(claim);
+		}
+		catch (QueryTimeoutException | RowBlockedException ex) {
+			throw blocked(claim, ex, null);
+		}
+		catch (DataAccessException ex) {
+			throw LockFailure.isConcurrent(ex) ? timedOut(claim.resource(), ex)
+					: new LockUnavailableException("The fencing guard cannot claim '%s' in its database: %s"
+						.formatted(claim.resource(), ex.getMessage()), ex, true);
+		}
+	}
+
+	private boolean claimAndCommit(FenceTable table, FenceClaim claim, ClaimStatements statements) {
+		use(table, () -> statements.claimAndCommit(table, claim, timeout()));
+		return true;
+	}
+
+	/** Only the connection of somebody else's transaction ignores auto-commit. */
+	private static boolean isForeign(JdbcSession session) {
+		return !session.withConnection(Connection::getAutoCommit);
+	}
+
+	/** Claim in the thread's transaction, as {@link FenceTable#claimInTransaction}. */
+	public void claimInTransaction(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
+		watch(claim, () -> statements.claimInTransaction(table(), claim, hasRead, timeoutInTransaction()));
+		this.blocked.claimed(claim);
+	}
+
+	/** The same for a claim that other transactions may borrow. */
+	public Witness claimWithWitness(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
+		Witness witness = witnessed(claim, (table) -> {
+			statements.claimInTransaction(table, claim, hasRead, timeoutInTransaction());
+			return true;
+		});
+		this.blocked.claimed(claim);
+		return Objects.requireNonNull(witness);
+	}
+
+	/**
+	 * Claim in the thread's transaction, as {@link FenceTable#claimAndCheck}.
+	 * @return {@code null} if that returns {@code false}
+	 */
+	public @Nullable Witness claimAndCheck(FenceClaim claim, ClaimStatements statements) {
+		return witnessed(claim, (table) -> statements.claimAndCheck(table, claim));
+	}
+
+	private @Nullable Witness witnessed(FenceClaim claim, Predicate<FenceTable> statements) {
+		AtomicReference<@Nullable Witness> witness = new AtomicReference<>();
+		watch(claim, () -> witness
+			.set(this.witnesses.take(table().session(), claim, (added) -> statements.test(table().with(added)))));
+		return witness.get();
+	}
+
+	private void watch(FenceClaim claim, Runnable statements) {
+		Duration timeout = timeoutInTransaction();
+		ClaimDeadline deadline = ClaimDeadline.after(timeout);
+		try {
+			this.blocked.requireTime(claim);
+			use(table(), statements);
+		}
+		catch (QueryTimeoutException | RowBlockedException ex) {
+			Duration left = deadline.left();
+			throw blocked(claim, ex, (left.compareTo(TIMER_PRECISION) > 0) ? timeout.minus(left) : null);
+		}
+	}
+
+	/** Repeat or restore a claim, or record a commit, in some open transaction. */
+	public void claimOn(DataSource transaction, FenceClaim claim) {
+		FenceTable found = transaction.equals(this.dataSource) ? table() : table(transaction);
+		try {
+			use(found, () -> found.claim(claim, false));
+		}
+		catch (QueryTimeoutException | RowBlockedException ex) {
+			throw timedOut(claim.resource(), ex);
+		}
+	}
+
+	/** Wait as {@link ClaimWait#await}. */
+	public boolean awaitBeforeBegin(FenceClaim claim, Duration timeout, Claimant claimant) {
+		ClaimStatements statements = stale().map((ending) -> ending.claimsOf(claimant)).orElse(ClaimStatements.PLAIN);
+		return this.blocked.awaitBeforeBegin(claim, timeout, isBlocked(claim, statements));
+	}
+
+	/** Return the poll of one caller. */
+	private BooleanSupplier isBlocked(FenceClaim claim, ClaimStatements statements) {
+		Predicate<FenceTable> staysBlocked = statements.whenBlocked(claim);
+		return () -> this.autoCommit.call((session) -> {
+			FenceTable found = table(session);
+			return !isForeign(session) && found.isBlocked(claim) && staysBlocked.test(found);
+		});
+	}
+
+	/** Return how long a claim waits in the thread's transaction. */
+	public Duration timeoutInTransaction() {
+		return OpenTransaction.timeLeft(this.dataSource).orElseGet(this::timeout);
+	}
+
+	private Duration timeout() {
+		return Duration.ofSeconds(JdbcSession.seconds(this.claimTimeout));
+	}
+
+	/** Return the table in the transactions of the application. */
+	public FenceTable table() {
+		return this.table.obtain();
+	}
+
+	public FenceTable table(DataSource connections) {
+		return table(new JdbcSession(connections, JdbcSession.database(connections, this.tables), this.claimTimeout));
+	}
+
+	private FenceTable table(JdbcSession session) {
+		return new FenceTable(session, this.owners);
+	}
+
+	public void use(FenceTable table, Runnable statements) {
+		try {
+			statements.run();
+		}
+		catch (UnusableTableException ex) {
+			String hint = (this.stale == null || ex.isMissing()) ? "" : ". " + TerminationRights.POSSIBLE_CAUSE;
+			throw new LockUnavailableException(
+					"The table %s, which stores fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
+							ex.problem() + hint, ex.remedy(TableKind.FENCE, table.session().database())),
+					ex, false);
+		}
+	}
+
+	private LockUnavailableException timedOut(String resource, DataAccessException cause) {
+		return new LockUnavailableException(
+				("'%s' could not be claimed within %d ms: an earlier holder's transaction is still open. If it has "
+						+ "stalled, set " + TerminationSettings.PROPERTY
+						+ "=true, or the database's timeout for idle transactions (PostgreSQL: "
+						+ "idle_in_transaction_session_timeout). Less often, it waits for this call's HTTP response: "
+						+ "then send the request outside of the transaction. On MySQL and MariaDB, it can "
+						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
+					.formatted(resource, this.claimTimeout.toMillis()),
+				cause, true);
+	}
+
+	private LockUnavailableException blocked(FenceClaim claim, DataAccessException cause,
+			@Nullable Duration serverLimit) {
+		this.blocked.timedOut(claim, cause, serverLimit, stale().map((ending) -> ending.remedy(cause)).orElse(REMEDY));
+		LockUnavailableException failure = timedOut(claim.resource(), cause);
+		failure.addSuppressed(new AlreadyLogged());
+		return failure;
+	}
+
+}

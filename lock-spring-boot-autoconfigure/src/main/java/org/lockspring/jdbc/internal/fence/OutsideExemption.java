@@ -1,0 +1,130 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+import org.springframework.dao.DataAccessException;
+
+/**
+ * Keeps successors from ending a transaction without using its connection: a transaction
+ * of the library borrows from it, and is itself never ended. Thread-safe.
+ */
+final class OutsideExemption {
+
+	private static final Log logger = LogFactory.getLog(OutsideExemption.class);
+
+	private final SecondConnections connections;
+
+	private final ReentrantLock lock = new ReentrantLock();
+
+	/** Each tells the exempt transaction's thread whether one borrower is over. */
+	private final List<BooleanSupplier> inner = new ArrayList<>(0);
+
+	/** Whether a borrower of another thread relies on it, whose end nobody sees. */
+	private boolean permanent;
+
+	private SecondConnections.@Nullable Kept kept;
+
+	OutsideExemption(SecondConnections connections) {
+		this.connections = connections;
+	}
+
+	/**
+	 * Begin the exemption, or check that it still lasts.
+	 * @param over tells when the borrower needs it no longer; {@code null} for never
+	 * @param borrow sets the mark in the transaction of a connection, and tells whether
+	 * that was in time
+	 */
+	boolean require(@Nullable BooleanSupplier over, Predicate<Connection> borrow) {
+		this.lock.lock();
+		try {
+			// The database may have ended a transaction that has been idle for long
+			boolean reused = this.kept != null;
+			boolean exempt = attempt(borrow) || (reused && this.kept == null && attempt(borrow));
+			if (exempt && over != null) {
+				this.inner.add(over);
+			}
+			this.permanent |= exempt && over == null;
+			return exempt;
+		}
+		finally {
+			releaseIfUnused();
+			this.lock.unlock();
+		}
+	}
+
+	private boolean attempt(Predicate<Connection> borrow) {
+		try {
+			if (this.kept == null) {
+				this.kept = this.connections.tryKeep().orElse(null);
+			}
+			if (this.kept == null) {
+				return false;
+			}
+			this.kept.connection().setAutoCommit(false);
+			return borrow.test(this.kept.connection());
+		}
+		catch (SQLException | DataAccessException ex) {
+			logger.debug("A connection of the library cannot exempt a transaction from takeovers", ex);
+			release();
+			return false;
+		}
+	}
+
+	/** Lift the exemption if its borrowers are over. Only for the exempt thread. */
+	void expire() {
+		this.lock.lock();
+		try {
+			this.inner.removeIf(BooleanSupplier::getAsBoolean);
+			releaseIfUnused();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	/** Lift it, because the exempt transaction has ended. */
+	void end() {
+		this.lock.lock();
+		try {
+			release();
+		}
+		finally {
+			this.lock.unlock();
+		}
+	}
+
+	private void releaseIfUnused() {
+		if (this.inner.isEmpty() && !this.permanent) {
+			release();
+		}
+	}
+
+	private void release() {
+		SecondConnections.Kept released = this.kept;
+		if (released == null) {
+			return;
+		}
+		this.kept = null;
+		try {
+			// This commits. The mark then means nothing, and its row can be used again
+			released.connection().setAutoCommit(true);
+		}
+		catch (SQLException ex) {
+			logger.debug("The connection that has exempted a transaction from takeovers has ended", ex);
+		}
+		finally {
+			released.close();
+		}
+	}
+
+}

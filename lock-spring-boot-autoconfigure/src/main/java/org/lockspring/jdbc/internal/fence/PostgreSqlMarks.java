@@ -1,0 +1,182 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.sql.SqlRow;
+import org.lockspring.sql.internal.FenceClaim;
+
+/**
+ * Marks as transaction-level advisory locks, which every user sees in {@code pg_locks},
+ * and which PgBouncer cannot pass to another client. None of them is ever waited for.
+ * <p>
+ * An exclusive lock stands for the row, so that a successor learns of the blockage
+ * without a timeout, which would abort its transaction. Shared locks show the halves of
+ * the token, and the transaction's id. The borrowers of a transaction share the lock of
+ * its gate.
+ */
+final class PostgreSqlMarks implements MarkStatements {
+
+	// "LKID" and "LKGT" in ASCII
+	private static final int ID = 0x4C4B4944;
+
+	private static final int GATE = 0x4C4B4754;
+
+	// Each tenant's schema may have its own locks
+	private static final String TABLE = "CAST(CAST(CAST('lock_fence' AS REGCLASS) AS OID) AS INT)";
+
+	private static final String SHOW = """
+			CASE WHEN :terminable = 0 THEN TRUE ELSE pg_try_advisory_xact_lock_shared(int4xor(:high, %1$s), :upper)
+				AND pg_try_advisory_xact_lock_shared(int4xor(:low, %1$s), :lower)
+				AND pg_try_advisory_xact_lock_shared(%2$s, :id) END""".formatted(TABLE, ID);
+
+	private static final String MARK = "CASE WHEN pg_try_advisory_xact_lock(int8xor(:row, %s)) THEN %s END"
+		.formatted(TABLE, SHOW);
+
+	private static final String CLAIM = """
+			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
+			SELECT :resource, :token, :owner, :namespace, {time} WHERE %s
+			ON CONFLICT (resource) DO UPDATE
+			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
+			WHERE {fence_accepts}""".formatted(MARK);
+
+	private static final String CLAIM_AND_CHECK = CLAIM + " AND (NOT ({may_scan}) OR NOT EXISTS "
+			+ "(SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token))";
+
+	private static final String BORROW = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s"
+		.formatted(GATE, SHOW);
+
+	// Only a lock of the session can be released before its transaction ends
+	private static final String EXEMPT = "SELECT 1 WHERE pg_try_advisory_lock_shared(%s, :id)".formatted(GATE);
+
+	private static final String LIFT = "SELECT 1 WHERE pg_advisory_unlock_shared(%s, :id)".formatted(GATE);
+
+	private static final String MARKS = """
+			SELECT pid, CAST(classid AS INT) AS kind, CAST(objid AS BIGINT) AS content FROM pg_locks
+			WHERE locktype = 'advisory' AND objsubid = 2 AND mode = 'ShareLock' AND granted AND pid <> pg_backend_pid()
+				AND database = (SELECT oid FROM pg_database WHERE datname = current_database())""";
+
+	// A transaction with two tokens of one key counts as at least the newer one
+	private static final String FIND = """
+			WITH marks AS (%s)
+			SELECT id.pid, id.content, MAX(high.content * 4294967296 + low.content)
+			FROM marks AS id JOIN marks AS high ON high.pid = id.pid JOIN marks AS low ON low.pid = id.pid
+			WHERE id.kind = %s AND high.kind = int4xor(:high, %3$s) AND low.kind = int4xor(:low, %3$s)
+			GROUP BY id.pid, id.content""".formatted(MARKS, ID, TABLE);
+
+	// One statement, so that no pause of the client lies between the check and the signal
+	private static final String TERMINATE = """
+			SELECT CASE WHEN pg_try_advisory_xact_lock(%s, :id) THEN CAST(pg_terminate_backend(pid) AS INT) ELSE 0 END
+			FROM (%s) AS marks WHERE pid = :session AND kind = %s AND content = :id""".formatted(GATE, MARKS, ID);
+
+	private static final String MISSING_GRANTS = """
+			SELECT format('GRANT EXECUTE ON FUNCTION %s TO %I', CAST(oid AS REGPROCEDURE), current_user) FROM pg_proc
+			WHERE proname IN ('pg_terminate_backend', 'pg_lock_status', 'pg_try_advisory_xact_lock',
+				'pg_try_advisory_xact_lock_shared', 'pg_try_advisory_lock_shared', 'pg_advisory_unlock_shared')
+				AND NOT has_function_privilege(oid, 'EXECUTE')
+			UNION ALL
+			SELECT format('GRANT SELECT ON %s TO %I', name, current_user)
+			FROM (VALUES ('pg_locks'), ('pg_database')) AS needed (name) WHERE NOT has_table_privilege(name, 'SELECT')""";
+
+	@Override
+	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
+		Map<String, ?> parameters = parameters(mark);
+		if (table.with(parameters).upsert(CLAIM, mark.claim())) {
+			return true;
+		}
+		if (table.session().query("SELECT 1 WHERE " + MARK, parameters).isEmpty()) {
+			return false;
+		}
+		claim.accept(table); // explains a refusal
+		return true;
+	}
+
+	@Override
+	public boolean claimAndCheck(FenceTable table, Mark mark) {
+		return table.with(parameters(mark)).claimAndCheck(CLAIM_AND_CHECK, mark.claim());
+	}
+
+	@Override
+	public boolean borrow(JdbcSession session, Mark mark) {
+		return !session.query(BORROW, parameters(mark)).isEmpty();
+	}
+
+	@Override
+	public boolean exempt(JdbcSession session, Mark mark) {
+		return !session.query(EXEMPT, parameters(mark)).isEmpty();
+	}
+
+	@Override
+	public void liftExemption(JdbcSession session, Mark mark) {
+		session.query(LIFT, parameters(mark));
+	}
+
+	@Override
+	public boolean passGate(JdbcSession session, int transaction) {
+		return true;
+	}
+
+	@Override
+	public boolean terminatesAtOnce() {
+		return true;
+	}
+
+	@Override
+	public boolean spansSchemas() {
+		return true;
+	}
+
+	@Override
+	public boolean searchesInTransaction() {
+		return true;
+	}
+
+	@Override
+	public List<Older> findOlder(JdbcSession session, FenceClaim claim) {
+		return queryWithoutAbort(session, FIND, parameters(Mark.blank(claim))).stream()
+			.map((row) -> new Older(row.number(0), (int) row.number(1), row.number(2), false))
+			.filter((found) -> found.token() < claim.token().value())
+			.toList();
+	}
+
+	@Override
+	public boolean terminate(JdbcSession session, Older older) {
+		return queryWithoutAbort(session, TERMINATE, Map.of("session", older.session(), "id", older.transaction()))
+			.stream()
+			.anyMatch((row) -> row.number(0) == 1);
+	}
+
+	private static List<SqlRow> queryWithoutAbort(JdbcSession session, String sql, Map<String, ?> parameters) {
+		return session.withConnection(Connection::getAutoCommit) ? session.query(sql, parameters)
+				: session.withSavepoint(() -> session.query(sql, parameters));
+	}
+
+	@Override
+	public boolean isDenied(SQLException error) {
+		return "42501".equals(error.getSQLState());
+	}
+
+	@Override
+	public List<String> missingGrants(JdbcSession session) {
+		return session.query(MISSING_GRANTS).stream().map((row) -> row.text(0)).toList();
+	}
+
+	@Override
+	public String grantForOtherUsers(JdbcSession session) {
+		return "GRANT pg_signal_backend TO " + session.query("SELECT quote_ident(current_user)").get(0).text(0);
+	}
+
+	private static Map<String, ?> parameters(Mark mark) {
+		String key = Mark.digest(mark.claim());
+		long token = mark.claim().token().value();
+		return Map.of("row", HexFormat.fromHexDigitsToLong(key, 0, 16), "high", HexFormat.fromHexDigits(key, 16, 24),
+				"low", HexFormat.fromHexDigits(key, 24, 32), "terminable", mark.terminable() ? 1 : 0, "upper",
+				(int) (token >>> Integer.SIZE), "lower", (int) token, "id", mark.transaction(), "other", mark.lender());
+	}
+
+}

@@ -1,0 +1,194 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.backend.Assumption;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.jdbc.internal.AutoCommitDataSource;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OpenTransaction;
+import org.lockspring.jdbc.internal.Routing;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.OpenClaim;
+import org.lockspring.transaction.internal.TerminationSettings;
+import org.lockspring.transaction.internal.TerminationState;
+
+import org.springframework.dao.DataAccessException;
+
+/**
+ * Ends the transactions of older holders that block a valid one.
+ * <p>
+ * A transaction is ended only if its own {@link Mark} shows an older token of the key,
+ * and no open transaction borrows its claim. Who waits for whom would not be enough: that
+ * tells neither a holder from a migration, nor whether an inner transaction is about to
+ * commit.
+ */
+public final class StaleTransactions {
+
+	private static final MarkStatements POSTGRESQL = new PostgreSqlMarks();
+
+	private final MarkStatements innoDb;
+
+	private final DataSource dataSource;
+
+	private final AutoCommitDataSource autoCommit;
+
+	private final SecondConnections second;
+
+	private final TerminationRights rights;
+
+	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, UnaryOperator<DataSource> pools,
+			Duration claimTimeout, Reporter reporter) {
+		this.innoDb = new InnoDbMarks(claimTimeout);
+		this.rights = new TerminationRights(reporter);
+		this.dataSource = dataSource;
+		this.autoCommit = autoCommit;
+		this.second = new SecondConnections(dataSource, autoCommit, pools);
+	}
+
+	private Optional<MarkStatements> statements(JdbcSession session) {
+		SqlDialect dialect = session.dialect();
+		if (dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
+			return Optional.of(POSTGRESQL);
+		}
+		return (dialect.has(SqlTrait.LOCKS_GAPS) && (dialect.supports("MySQL") || dialect.supports("MariaDB"))
+				&& this.rights.survivesTimeout(session)) ? Optional.of(this.innoDb) : Optional.empty();
+	}
+
+	/** Return the thread's transaction, unless it cannot be marked. */
+	private Optional<MarkedTransaction> current(JdbcSession session) {
+		return statements(session)
+			.flatMap(
+					(statements) -> TerminationState
+						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
+								() -> new MarkedTransaction(statements, session, this.rights, this.second,
+										OpenTransaction.connection(this.dataSource))))
+			.map(MarkedTransaction.class::cast);
+	}
+
+	/** Let other transactions borrow a claim of the thread's transaction. */
+	public OpenClaim terminable(OpenClaim open, Witness witness, FenceClaim claim, JdbcSession session) {
+		return current(session)
+			.<OpenClaim>map((transaction) -> new MarkedClaim(open, witness, claim, transaction, session,
+					() -> current(session), sameDatabase(session), this.rights))
+			.orElse(open);
+	}
+
+	/** Return a check whether a later transaction sets its marks beside this one's. */
+	private BooleanSupplier sameDatabase(JdbcSession session) {
+		if (!Routing.isPossible(this.dataSource)) {
+			return () -> true;
+		}
+		String url = session.url();
+		return () -> statements(session).orElseThrow().spansSchemas() && url.equals(session.url());
+	}
+
+	/** Return the statements for the claims of one lease. */
+	public ClaimStatements claimsOf(Claimant claimant) {
+		return new Terminating(claimant);
+	}
+
+	/** Return what to do about a blockage that no termination has ended. */
+	String remedy(DataAccessException timeout) {
+		if (timeout.getCause() instanceof RuntimeException search) {
+			return TerminationSettings.PROPERTY + " cannot end it: " + TerminationRights.reason(search);
+		}
+		return this.rights.recentDenial()
+			.map((denied) -> TerminationSettings.PROPERTY + " may not end it (" + denied.evidence() + "): "
+					+ denied.remedy())
+			.orElse("The library could not establish that the transaction belongs to an older "
+					+ "holder and is safe to end. If it stays, end it in the database");
+	}
+
+	/** Return whether the database user may end connections. Asks the database. */
+	public Assumption assumption() {
+		try {
+			return this.autoCommit
+				.call((session) -> statements(session).map((statements) -> this.rights.check(statements, session))
+					.orElseGet(() -> TerminationRights.unknown(TerminationSettings.PROPERTY
+							+ " only applies to PostgreSQL, MySQL and MariaDB, without queryTimeoutKillsConnection")));
+		}
+		catch (RuntimeException ex) {
+			return TerminationRights.unknown(String.valueOf(ex.getMessage()));
+		}
+	}
+
+	public void close() {
+		this.second.close();
+	}
+
+	private final class Terminating implements ClaimStatements {
+
+		private final Claimant claimant;
+
+		Terminating(Claimant claimant) {
+			this.claimant = claimant;
+		}
+
+		/** This also fails for a marked blocker. */
+		@Override
+		public boolean claimAndCheck(FenceTable table, FenceClaim claim) {
+			return current(table.session()).flatMap((transaction) -> transaction.mark(claim, this.claimant))
+				.map((mark) -> statements(table.session()).orElseThrow().claimAndCheck(table, mark))
+				.orElseGet(() -> table.claimAndCheck(claim));
+		}
+
+		@Override
+		public void claimInTransaction(FenceTable table, FenceClaim claim, boolean hasRead, Duration timeout) {
+			Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead, !this.claimant.isValid());
+			Optional<MarkedTransaction> own = current(table.session());
+			own.flatMap((transaction) -> transaction.mark(claim, this.claimant))
+				.ifPresentOrElse((mark) -> succession(table, mark, own.orElseThrow()).claim(ordinary, timeout),
+						() -> ordinary.accept(table));
+		}
+
+		@Override
+		public void claimAndCommit(FenceTable table, FenceClaim claim, Duration timeout) {
+			Consumer<FenceTable> ordinary = (used) -> used.claim(claim, true);
+			outsideOfTransaction(table, claim).ifPresentOrElse((succession) -> succession.claim(ordinary, timeout),
+					() -> ordinary.accept(table));
+		}
+
+		/** Searches for as long as another attempt may end what the last had to spare. */
+		@Override
+		public Predicate<FenceTable> whenBlocked(FenceClaim claim) {
+			AtomicBoolean undecided = new AtomicBoolean(true);
+			return (table) -> {
+				if (!undecided.get()) {
+					return true;
+				}
+				undecided.set(outsideOfTransaction(table, claim).map(Succession::endOlder)
+					.filter(Succession.Search.UNDECIDED::equals)
+					.isPresent());
+				return table.isBlocked(claim);
+			};
+		}
+
+		/** A sender's token proves no lease, so any client could end a valid holder. */
+		private Optional<Succession> outsideOfTransaction(FenceTable table, FenceClaim claim) {
+			return statements(table.session())
+				.filter((statements) -> !claim.sent() && table.session().withConnection(Connection::getAutoCommit))
+				.map((statements) -> succession(table, Mark.blank(claim), null));
+		}
+
+		private Succession succession(FenceTable table, Mark mark, @Nullable MarkedTransaction own) {
+			return new Succession(table, statements(table.session()).orElseThrow(), mark, this.claimant, own,
+					StaleTransactions.this.second, StaleTransactions.this.rights);
+		}
+
+	}
+
+}

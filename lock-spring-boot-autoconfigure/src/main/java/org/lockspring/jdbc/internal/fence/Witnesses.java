@@ -1,0 +1,97 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OpenTransaction;
+import org.lockspring.sql.SqlDialect;
+import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.TransactionCallbacks;
+import org.lockspring.transaction.internal.TransactionState;
+
+/** Decides which {@link Witness} each claim of one guard gets. */
+public final class Witnesses {
+
+	private final DataSource dataSource;
+
+	private final PostgreSqlWitnesses postgreSql = new PostgreSqlWitnesses();
+
+	private final InnoDbWitnesses innoDb;
+
+	/**
+	 * Create an instance.
+	 * @param storing is called before a witness is stored as a row
+	 */
+	public Witnesses(DataSource dataSource, Runnable storing) {
+		this.dataSource = dataSource;
+		this.innoDb = new InnoDbWitnesses(storing);
+	}
+
+	/**
+	 * Send a claim in the thread's transaction, and return its witness.
+	 * @param send returns whether the claim has been made
+	 * @return {@code null} if it has not
+	 */
+	@Nullable Witness take(JdbcSession session, FenceClaim claim, Predicate<ClaimAdditions> send) {
+		TransactionCallbacks callbacks = TransactionCallbacks.current().orElse(null);
+		// Otherwise, nothing would tell when the connection's transaction ends
+		if (callbacks == null || !OpenTransaction.isCurrent(this.dataSource)) {
+			return WitnessSource.NONE.take(claim, false, send);
+		}
+		List<?> transaction = List.of(this, TransactionState.status().orElseThrow());
+		return callbacks.state(Transactions.class, Transactions::new).taken
+			.computeIfAbsent(transaction, (absent) -> new Taken(source(session, callbacks)))
+			.take(claim, send);
+	}
+
+	private WitnessSource source(JdbcSession session, TransactionCallbacks callbacks) {
+		SqlDialect dialect = session.dialect();
+		if (session.hasBuiltInDialect() && dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
+			return this.postgreSql.begin(session);
+		}
+		return session.isInnoDb() ? this.innoDb.begin(session, callbacks) : WitnessSource.NONE;
+	}
+
+	/** The transactions of two managers can share one list of callbacks. */
+	private static final class Transactions {
+
+		final Map<List<?>, Taken> taken = new HashMap<>(2);
+
+	}
+
+	/** The witnesses of one transaction. */
+	private static final class Taken {
+
+		private final WitnessSource source;
+
+		/**
+		 * Serves all claims with which the transaction begins. It is taken only once:
+		 * after a rollback by the server, it would testify to claims that are gone.
+		 */
+		private @Nullable Witness lasting;
+
+		Taken(WitnessSource source) {
+			this.source = source;
+		}
+
+		@Nullable Witness take(FenceClaim claim, Predicate<ClaimAdditions> send) {
+			if (!TransactionState.isBeginning()) {
+				return this.source.take(claim, false, send);
+			}
+			if (this.lasting != null) {
+				return send.test(ClaimAdditions.NONE) ? this.lasting : null;
+			}
+			this.lasting = this.source.take(claim, true, send);
+			return this.lasting;
+		}
+
+	}
+
+}

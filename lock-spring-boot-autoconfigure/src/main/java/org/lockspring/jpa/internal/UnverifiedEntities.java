@@ -1,0 +1,99 @@
+package org.lockspring.jpa.internal;
+
+import java.util.IdentityHashMap;
+
+import org.hibernate.SessionEventListener;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.event.spi.EventSource;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.transaction.internal.TransactionReports;
+
+/**
+ * The entities of one session that a {@code CORRECTNESS} lock has left alone, and that
+ * have no version. An update of one is reported before it is written.
+ */
+final class UnverifiedEntities implements SessionEventListener {
+
+	private final IdentityHashMap<Object, Watch> watches = new IdentityHashMap<>();
+
+	private final EventSource session;
+
+	private final Reporter reporter;
+
+	UnverifiedEntities(EventSource session, Reporter reporter) {
+		this.session = session;
+		this.reporter = reporter;
+	}
+
+	/** Watch an entity until it is written or read again. */
+	void add(ManagedEntity managed, LockLease lease) {
+		EntityEntry entry = managed.entry();
+		this.watches.put(managed.entity(),
+				new Watch(lease, entry, entry.getLoadedState(), managed.doubts().get(0), false));
+	}
+
+	/** Note the changes of a critical section, whose transaction may flush them later. */
+	void leaving(LockLease lease) {
+		this.watches.replaceAll((entity, watch) -> (watch.lease().key().equals(lease.key()) && isChanged(entity, watch))
+				? new Watch(lease, watch.entry(), watch.snapshot(), watch.reason(), true) : watch);
+	}
+
+	boolean isInTransaction() {
+		return this.session.isTransactionInProgress();
+	}
+
+	@Override
+	public void partialFlushStart() {
+		if (isInTransaction()) {
+			flushStart();
+		}
+	}
+
+	@Override
+	public void flushStart() {
+		this.watches.entrySet().removeIf((each) -> isReplaced(each.getKey(), each.getValue()));
+		this.watches.forEach((entity, watch) -> {
+			LockLease lease = CurrentLock.leases(watch.lease().key())
+				.stream()
+				.findFirst()
+				.orElse(watch.changedUnderLock() ? watch.lease() : null);
+			if (lease != null && isChanged(entity, watch)) {
+				this.reporter.report(TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, lease,
+						("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
+								+ "change of another caller")
+							.formatted(watch.entry().getEntityName()),
+						"The entity is not refreshed because %s. Load it only under the lock, or add @Version"
+							.formatted(watch.reason())));
+			}
+		});
+	}
+
+	/** A flush or a refresh gives the entity a new snapshot. */
+	@SuppressWarnings("ReferenceEquality")
+	private boolean isReplaced(Object entity, Watch watch) {
+		return this.session.getPersistenceContextInternal().getEntry(entity) != watch.entry()
+				|| watch.entry().getLoadedState() != watch.snapshot();
+	}
+
+	private boolean isChanged(Object entity, Watch watch) {
+		try {
+			EntityState state = new EntityState(this.session, entity, watch.entry());
+			// The open transaction has written the row, so no one else can have
+			return state.isChanged() && !state.hasWrittenRow();
+		}
+		catch (RuntimeException ex) {
+			return false; // a getter fails, and so will the flush
+		}
+	}
+
+	@SuppressWarnings("ArrayRecordComponent") // only its identity counts
+	private record Watch(LockLease lease, EntityEntry entry, Object @Nullable [] snapshot, String reason,
+			boolean changedUnderLock) {
+
+	}
+
+}

@@ -1,0 +1,208 @@
+package org.lockspring.messaging.internal;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+import org.lockspring.annotation.OnBusy;
+import org.lockspring.annotation.internal.method.LockedMethod;
+import org.lockspring.annotation.internal.method.PlannedLock;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Recognizes the methods to which a framework delivers events. All types are optional, so
+ * they are known by name.
+ */
+public final class EventListeners {
+
+	private static final String TRANSACTIONAL = "org.springframework.transaction.event.TransactionalEventListener";
+
+	private static final String MODULITH = "org.springframework.modulith.events.core.EventPublicationRegistry";
+
+	private static final String MARKER = "org.springframework.messaging.handler.annotation.MessageMapping";
+
+	private static final String KAFKA = "org.springframework.kafka.";
+
+	private static final String JMS = "org.springframework.jms.";
+
+	/** The libraries whose containers the starter guards. */
+	private static final List<String> GUARDED = List.of(KAFKA, "org.springframework.amqp.", JMS);
+
+	private static final Set<String> ACKNOWLEDGERS = Set.of(KAFKA + "support.Acknowledgment",
+			"com.rabbitmq.client.Channel");
+
+	private static final String CONTAINER_DUTIES = "Let its container acknowledge a message after a WorkAlreadyDoneException, "
+			+ "and deliver it again after a pause, without a limit, if RetryableLockFailures matches the exception";
+
+	private EventListeners() {
+	}
+
+	/**
+	 * Return whether a normal return is all that a duplicate needs. No application code
+	 * could catch an exception, and it would only cause another delivery.
+	 */
+	static boolean acknowledgesByReturning(LockedMethod method) {
+		return method.returnType() == void.class && (followsTransaction(method) || isGuarded(method))
+				&& !takesAcknowledger(method);
+	}
+
+	private static boolean takesAcknowledger(LockedMethod method) {
+		return Stream.of(method.method().getParameterTypes())
+			.anyMatch((type) -> ACKNOWLEDGERS.contains(type.getName()));
+	}
+
+	/** Return whether an event is delivered again if the method fails. */
+	private static boolean isRedelivered(LockedMethod method) {
+		return isGuarded(method)
+				|| (followsTransaction(method) && ClassUtils.isPresent(MODULITH, method.type().getClassLoader()));
+	}
+
+	/** Return whether the method handles HTTP requests, as a webhook does. */
+	private static boolean isHandler(LockedMethod method) {
+		return annotations(method).isPresent("org.springframework.web.bind.annotation.RequestMapping");
+	}
+
+	/** Return whether it listens to a broker whose containers the starter guards. */
+	static boolean isGuarded(LockedMethod method) {
+		return kind(method).filter((kind) -> GUARDED.stream().anyMatch(kind::startsWith)).isPresent();
+	}
+
+	/** Report a {@code once} method that skips what would have been delivered again. */
+	public static void checkSkippedEvents(LockedMethod method, Reporter reporter) {
+		PlannedLock lock = method.locks().get(0);
+		if (lock.onBusy() == OnBusy.SKIP && isRedelivered(method)) {
+			reporter.report(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
+		}
+		else if (lock.onBusy() == OnBusy.SKIP && isHandler(method)) {
+			// Not certain, because the client may never repeat a request
+			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
+							+ "can be lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP, and answer WorkAlreadyDoneException with success in an @ExceptionHandler");
+		}
+	}
+
+	/** Report a listener whose messages the starter cannot keep. */
+	public static void check(LockedMethod method, Reporter reporter) {
+		String kind = kind(method).orElse(null);
+		if (kind == null) {
+			return;
+		}
+		if (isGuarded(method) && hasErrorHandler(method, kind)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"its errorHandler receives the exceptions of its lock before the container does. If that returns "
+							+ "normally, a message whose lock is busy is lost",
+					"Let the handler rethrow an exception whose cause is a LockException or matches RetryableLockFailures");
+		}
+		boolean future = method.completion() != LockedMethod.Completion.RETURN;
+		if (!isGuarded(method)) {
+			if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
+				reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+						"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate forever"
+							.formatted(ClassUtils.getShortName(kind)),
+						CONTAINER_DUTIES
+								+ ". Do not use onBusy = OnBusy.SKIP, which acknowledges a message that has not run");
+			}
+		}
+		else if (future && kind.startsWith(KAFKA)) {
+			reporter.suspect(Risk.ASYNC_KAFKA_LISTENER, method.toString(),
+					"Spring Kafka acknowledges a record whose asynchronous result fails, so a busy lock can lose it",
+					"Let the listener do its work before it returns");
+		}
+		else if (future || annotations(method).isPresent(Async.class)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it is asynchronous, so a message whose lock is busy is lost, or requeued without a pause",
+					"Let the listener do its work before it returns");
+		}
+	}
+
+	/**
+	 * A {@code @KafkaHandler} or {@code @RabbitHandler} has the listener on its class.
+	 */
+	private static boolean hasErrorHandler(LockedMethod method, String kind) {
+		return (kind.endsWith("Handler") ? MergedAnnotations.from(method.type(), SearchStrategy.TYPE_HIERARCHY)
+				: annotations(method))
+			.stream(MARKER)
+			.map(MergedAnnotation::getMetaSource)
+			.filter(Objects::nonNull)
+			.anyMatch((listener) -> !listener.getValue("errorHandler", String.class).orElse("").isBlank());
+	}
+
+	/**
+	 * Report a busy lock that can lose the message of this thread.
+	 * @param skipped whether the caller gets no exception
+	 */
+	static void checkBusy(LockedMethod method, boolean skipped, Reporter reporter) {
+		boolean delivered = Delivery.current() != null;
+		if (skipped && delivered && method.isOnceInTransaction() && !isGuarded(method)) {
+			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+					"SKIP has skipped it for a listener while another call was running, so the message is lost if that one fails",
+					"Remove onBusy = OnBusy.SKIP, and catch WorkAlreadyDoneException in the listener");
+		}
+		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN
+				&& kind(method).isPresent()) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"its lock was busy in a call that did not come from a guarded container, so the message may be "
+							+ "lost. The starter guards the standard Kafka, RabbitMQ and JMS containers that exist "
+							+ "at startup, unless lock.listeners.enabled is false",
+					CONTAINER_DUTIES);
+		}
+	}
+
+	/** Report a listener that has to acknowledge by hand, and has no parameter for it. */
+	static void checkHiddenAcknowledgment(LockedMethod method, Reporter reporter) {
+		// A JMS container acknowledges in any case
+		if (kind(method).filter((kind) -> !kind.startsWith(JMS)).isPresent()) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it acknowledges manually. If it does so through a header, the acknowledgment precedes its commit, "
+							+ "and a crash or a nack loses the message",
+					"Take the Acknowledgment as a parameter, or let the container acknowledge");
+		}
+	}
+
+	/**
+	 * Report a {@code once} listener that settles its messages where no guard sees it.
+	 */
+	static void checkUnguardedAcknowledgment(LockedMethod method, Reporter reporter) {
+		if (method.isOnceInTransaction() && takesAcknowledger(method) && isGuarded(method)) {
+			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it can acknowledge manually, and a call did not come from a guarded container. An acknowledgment "
+							+ "then precedes the commit, and the delivery after a nack is skipped as a duplicate",
+					"Move the work to a 'once' method of another bean, and acknowledge after its call");
+		}
+	}
+
+	/** Before the commit, an exception reaches the publisher, which may rely on it. */
+	private static boolean followsTransaction(LockedMethod method) {
+		MergedAnnotation<?> listener = annotations(method).get(TRANSACTIONAL);
+		return listener.getValue("phase").filter((phase) -> !phase.toString().equals("BEFORE_COMMIT")).isPresent();
+	}
+
+	/**
+	 * Return the annotation that carries Spring's marker of listeners. Directly on a
+	 * method, the marker maps requests, as in STOMP.
+	 */
+	private static Optional<String> kind(LockedMethod method) {
+		return annotations(method).stream(MARKER)
+			.map(MergedAnnotation::getMetaSource)
+			.filter(Objects::nonNull)
+			.map((listener) -> listener.getType().getName())
+			.findFirst();
+	}
+
+	private static MergedAnnotations annotations(LockedMethod method) {
+		return MergedAnnotations.from(method.method(), SearchStrategy.TYPE_HIERARCHY);
+	}
+
+}

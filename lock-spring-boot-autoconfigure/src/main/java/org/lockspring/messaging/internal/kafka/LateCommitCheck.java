@@ -1,0 +1,64 @@
+package org.lockspring.messaging.internal.kafka;
+
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.apache.kafka.clients.producer.Producer;
+import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+import org.lockspring.once.internal.CurrentOnce;
+
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Watches one producer for records that a {@code once} method sends in a Kafka
+ * transaction that commits after the database.
+ */
+public final class LateCommitCheck implements MethodInterceptor {
+
+	private final ProducerFactory<?, ?> factory;
+
+	private final Reporter reporter;
+
+	/** Whether the transaction has begun inside another one, and so commits first. */
+	private volatile boolean nested;
+
+	private LateCommitCheck(ProducerFactory<?, ?> factory, Reporter reporter) {
+		this.factory = factory;
+		this.reporter = reporter;
+	}
+
+	/** Watch the producers that a factory creates from now on. */
+	@SuppressWarnings("unchecked")
+	public static <K, V> void addTo(ProducerFactory<K, V> factory, Reporter reporter) {
+		if (factory.transactionCapable()) {
+			factory.addPostProcessor((producer) -> {
+				ProxyFactory proxy = new ProxyFactory(Producer.class, new LateCommitCheck(factory, reporter));
+				proxy.setTarget(producer);
+				return (Producer<K, V>) proxy.getProxy(Producer.class.getClassLoader());
+			});
+		}
+	}
+
+	@Override
+	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+		String operation = invocation.getMethod().getName();
+		Object method = CurrentOnce.method();
+		if (operation.equals("beginTransaction")) {
+			this.nested = TransactionSynchronizationManager.hasResource(this.factory);
+		}
+		else if (operation.equals("send") && method != null && !this.nested
+				&& TransactionSynchronizationManager.hasResource(this.factory)) {
+			// A failed call would lose the listener's record as well, so this only warns
+			this.reporter.suspect(Risk.LATE_KAFKA_COMMIT, method + " once",
+					"it sends a record in a Kafka transaction that commits after the database. If that commit fails, "
+							+ "the record is lost, because the next call is skipped as a duplicate",
+					"Write the record to an outbox table, or send it with KafkaTemplate.executeInTransaction, which "
+							+ "commits first and may therefore send it twice");
+		}
+		return invocation.proceed();
+	}
+
+}

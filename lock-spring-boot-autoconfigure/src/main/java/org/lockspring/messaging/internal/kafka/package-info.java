@@ -1,0 +1,7 @@
+/**
+ * Guards Kafka listeners.
+ */
+@NullMarked
+package org.lockspring.messaging.internal.kafka;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,18 @@
+package org.lockspring.transaction.internal;
+
+import java.util.function.UnaryOperator;
+
+import javax.sql.DataSource;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/**
+ * Whether the application's JDBC guards end stale transactions.
+ *
+ * @param pools derives a pool that the application cannot fill, or returns its argument
+ */
+public record TerminationSettings(boolean enabled, UnaryOperator<DataSource> pools) implements AopInfrastructureBean {
+
+	public static final String PROPERTY = "lock.fencing.jdbc.terminate-stale-transactions";
+
+}

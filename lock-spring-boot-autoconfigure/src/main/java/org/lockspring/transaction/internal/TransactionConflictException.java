@@ -1,0 +1,31 @@
+package org.lockspring.transaction.internal;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.fencing.internal.TransactionConflict;
+
+import org.springframework.dao.CannotAcquireLockException;
+
+/** The {@link TransactionConflict} of a blocking transaction. */
+public final class TransactionConflictException extends CannotAcquireLockException implements TransactionConflict {
+
+	private final String problem;
+
+	/** Create an exception with the {@link #REMEDY} for a SQL database. */
+	public TransactionConflictException(String problem) {
+		this(problem, REMEDY, null);
+	}
+
+	/**
+	 * Create an exception.
+	 * @param problem one or more sentences without the last period
+	 */
+	public TransactionConflictException(String problem, String remedy, @Nullable Throwable cause) {
+		super(problem + ". " + remedy, cause);
+		this.problem = problem;
+	}
+
+	public TransactionConflictException withRemedy(String remedy) {
+		return new TransactionConflictException(this.problem, remedy, getCause());
+	}
+
+}

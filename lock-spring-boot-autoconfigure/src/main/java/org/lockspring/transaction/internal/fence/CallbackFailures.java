@@ -1,0 +1,43 @@
+package org.lockspring.transaction.internal.fence;
+
+import java.time.Duration;
+
+import org.lockspring.core.LeaseParticipant;
+import org.lockspring.core.internal.hook.CompletedCaller;
+import org.lockspring.core.internal.hook.DefaultWait;
+import org.lockspring.core.internal.hook.FailureListener;
+import org.lockspring.transaction.internal.TransactionState;
+import org.lockspring.transaction.internal.TransactionWatcher;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+
+/**
+ * Tells a committed transaction about the locks that fail in its callbacks, and lets them
+ * wait for a caller whose next attempt would repeat the commit.
+ */
+public record CallbackFailures()
+		implements
+			LeaseParticipant,
+			FailureListener,
+			DefaultWait,
+			CompletedCaller,
+			AopInfrastructureBean {
+
+	@Override
+	public Duration leastWaitTime() {
+		TransactionWatcher watcher = TransactionWatcher.ofThread();
+		return (watcher != null && TransactionState.isAfterCommit()) ? watcher.waitAfterCommit() : Duration.ZERO;
+	}
+
+	@Override
+	public boolean isLockedInCallback() {
+		// A lock that the transaction has kept is released in a callback too
+		return TransactionState.isCompleted() && TransactionState.isLockedInCallback();
+	}
+
+	@Override
+	public void failed(RuntimeException failure) {
+		TransactionState.lockFailed(failure);
+	}
+
+}

@@ -1,0 +1,260 @@
+package org.lockspring.transaction.internal.fence;
+
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.LockUnavailableException;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.transaction.internal.CheckingGuard;
+import org.lockspring.transaction.internal.OpenClaim;
+import org.lockspring.transaction.internal.TerminableClaim;
+
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+
+/**
+ * The claim of one transaction at one guard. It belongs to the transaction's thread, and
+ * other transactions see only its {@link SharedClaim}.
+ * <p>
+ * Only the first open transaction of a lease sends a claim, and is its <em>owner</em>. A
+ * second one would wait for the row that the first has locked, while the first may be
+ * waiting for the second. So it is a <em>borrower</em>, with a {@link Loan}. If it finds
+ * no claim to borrow at its commit, it becomes an owner then.
+ * <p>
+ * {@link #runChecks} shows the checks before a commit in their order, and the
+ * {@link ClaimPlan} which of them run.
+ */
+final class Claim {
+
+	/** Repeats a claim without a witness on the connection of another thread. */
+	private static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
+
+	private final ClaimKey key;
+
+	private final ConcurrentMap<ClaimKey, SharedClaim> openClaims;
+
+	private final ClaimPlan plan;
+
+	private final LeaseClaimant claimant;
+
+	/** The guard of the key, or the one that ends older holders for this lease. */
+	private final FencingGuard guard;
+
+	private final SharedClaim own;
+
+	/** Whether the transaction has sent this claim itself. */
+	private boolean owner;
+
+	/** {@code null} for an owner, and for a borrower that has deferred its claim. */
+	private @Nullable Loan loan;
+
+	/** Whether the claim's request has looked for the inner commits of newer holders. */
+	private boolean lookedUp;
+
+	/** Whether the loan has passed all checks. */
+	private boolean loanSecured;
+
+	Claim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant) {
+		this.key = key;
+		this.openClaims = openClaims;
+		this.plan = plan;
+		this.claimant = claimant;
+		this.guard = claimant.at(key.guard());
+		this.own = new SharedClaim(key, openClaims, claimant.lease(), plan);
+	}
+
+	/**
+	 * Claim in the current transaction, or borrow the claim of another one.
+	 * <p>
+	 * Once a transaction has borrowed from another thread, it is a borrower for its later
+	 * keys too, and claims them only at its commit if its plan allows that. If it owned
+	 * one, that thread could be waiting for its row at the commit, while it waits for
+	 * that thread's.
+	 * @param role the transaction's role after its earlier keys
+	 * @return its role for the later keys
+	 */
+	Role make(Role role) {
+		if (role == Role.BORROWER && this.plan.mayDefer()) {
+			SharedClaim other = this.openClaims.get(this.key);
+			this.loan = (other != null && other.isLendable()) ? loanOf(other) : null;
+		}
+		else if (!borrow((any) -> true)) {
+			send(this::firstClaim);
+		}
+		if (this.loan == null) {
+			return role;
+		}
+		this.loan.begin(!this.plan.repeatsClaim());
+		return this.loan.isInner() ? role : Role.BORROWER;
+	}
+
+	private Runnable firstClaim() {
+		if (this.plan.lookup() == ClaimPlan.Lookup.WITH_CLAIM && this.guard instanceof CheckingGuard checking) {
+			Runnable repetition = checking.claimAndCheckCommits(this.key.resource(), this.key.token());
+			if (repetition != null) {
+				this.lookedUp = true;
+				return repetition;
+			}
+		}
+		return claim(this.plan.comparesSnapshot());
+	}
+
+	/** Claim again, before the next critical section of the transaction reads data. */
+	void makeAgain() {
+		if (isOwner()) {
+			send(() -> claim(true));
+		}
+	}
+
+	boolean isOwner() {
+		return this.owner;
+	}
+
+	/** Ensure right before the commit that a claim is in force until {@link #end}. */
+	void secure() {
+		if (!this.loanSecured) {
+			runChecks();
+			this.loanSecured = this.loan != null;
+		}
+	}
+
+	private void runChecks() {
+		// 1. Repeat the claim, or secure the loan, or else claim now
+		if (isOwner()) {
+			// First, because a borrower's repetition may still find the connection lost
+			close();
+			if (this.plan.repeatsClaim()) {
+				this.guard.claim(this.key.resource(), this.key.token());
+			}
+		}
+		else if (!borrow(Loan::secure)) {
+			send(() -> claim(false));
+			close();
+		}
+		if (this.loan != null && this.loan.lender().hasTransactionOf(this.own)) {
+			return; // only another resource commits now
+		}
+		// 2. Record the commit, so that older holders find it after the owner's rollback.
+		// That fails if a newer holder has left a record. Otherwise, look for one
+		if (this.loan != null && this.loan.beginRecord()) {
+			this.key.guard().recordCommit(this.key.resource(), this.key.token());
+		}
+		else if (this.plan.lookup() != ClaimPlan.Lookup.NEVER && !this.lookedUp) {
+			this.key.guard().checkCommits(this.key.resource(), this.key.token());
+		}
+	}
+
+	/**
+	 * Borrow the open claim of the key, or else put this one in its place.
+	 * @param usable a further condition for the loan
+	 * @return {@code false} if this claim has to be {@linkplain #send sent} now
+	 */
+	private boolean borrow(Predicate<Loan> usable) {
+		SharedClaim other;
+		while ((other = this.openClaims.putIfAbsent(this.key, this.own)) != null) {
+			if (other.isLendable()) {
+				this.loan = (this.loan != null && this.loan.lender().equals(other)) ? this.loan : loanOf(other);
+				if (usable.test(this.loan)) {
+					return true;
+				}
+			}
+			other.end();
+		}
+		this.loan = null;
+		return false;
+	}
+
+	private Loan loanOf(SharedClaim other) {
+		// No successor can end one part of a transaction
+		return other.hasTransactionOf(this.own) ? new Loan(other, false, REPETITIONS) : loanOf(other, this.claimant);
+	}
+
+	private static Loan loanOf(SharedClaim other, LeaseClaimant borrower) {
+		return (other.repetition() instanceof TerminableClaim terminable)
+				? new TerminableLoan(other, REPETITIONS, terminable, borrower) : new Loan(other, true, REPETITIONS);
+	}
+
+	/** Return whether an open claim protects writes that belong to no transaction. */
+	static boolean coversTrailingWrites(@Nullable SharedClaim open) {
+		try {
+			return open != null && open.isLendable()
+					&& loanOf(open, new LeaseClaimant(open.lease())).coversTrailingWrites();
+		}
+		catch (StaleFencingTokenException | LockUnavailableException ex) {
+			// The writes need their own claim, whose failure rolls them back
+			return false;
+		}
+	}
+
+	private Runnable claim(boolean comparesSnapshot) {
+		return this.guard.claimInTransaction(this.key.resource(), this.key.token(), comparesSnapshot);
+	}
+
+	/** Send a claim as its owner, and pass the guard's answer on to borrowers. */
+	private void send(Supplier<Runnable> request) {
+		this.owner = true;
+		try {
+			this.own.accept(request.get());
+		}
+		catch (StaleFencingTokenException ex) {
+			this.own.refuse(ex);
+			throw ex;
+		}
+		catch (Throwable ex) {
+			this.own.end();
+			throw ex;
+		}
+	}
+
+	/** Return whether transactions of several threads may wait for each other here. */
+	boolean crossesThreads() {
+		return (this.loan != null) ? !this.loan.isInner() : this.own.crossesThreads();
+	}
+
+	/** Wait for the commits of other threads under this claim, and allow no further. */
+	void close() {
+		this.own.close();
+	}
+
+	/** Return whether a borrower has committed, and has only its record. */
+	boolean hasInnerCommit() {
+		return this.own.innerCommit().exists();
+	}
+
+	/** Return whether the transaction, like its rivals, could miss such a record. */
+	boolean keepsSnapshot() {
+		return this.own.repetition() instanceof OpenClaim open && open.keepsSnapshot();
+	}
+
+	/**
+	 * Claim again after a rollback, if the token must not be forgotten.
+	 * @param continues whether the critical section goes on after the transaction
+	 */
+	void restore(boolean continues) {
+		if (isOwner() && !this.own.wasRefused() && (hasInnerCommit() || continues)) {
+			this.key.guard().claimAfterRollback(this.key.resource(), this.key.token());
+		}
+	}
+
+	/** Called when the transaction has ended, or gives the claim up. */
+	void end(boolean committed) {
+		this.own.end();
+		// A transaction that fails at another guard goes on, and has not closed this
+		// claim
+		close();
+		if (this.loan != null) {
+			this.loan.end(committed);
+		}
+	}
+
+	/** What a transaction is for its next key: it begins as an owner. */
+	enum Role {
+
+		OWNER, BORROWER
+
+	}
+
+}

@@ -1,0 +1,79 @@
+package org.lockspring.transaction.internal.fence;
+
+import java.util.Optional;
+import java.util.function.Supplier;
+
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.Memo;
+import org.lockspring.internal.report.Report;
+import org.lockspring.transaction.internal.CallerTransactions;
+import org.lockspring.transaction.internal.IsolationProbe;
+import org.lockspring.transaction.internal.TransactionConflictException;
+import org.lockspring.transaction.internal.TransactionReports;
+
+import org.springframework.beans.factory.BeanCreationNotAllowedException;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** The facts that choose the advice for a lock that has joined an open transaction. */
+record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optional<IsolationProbe>> probe) {
+
+	/** For a participant that is no bean. */
+	static final JoinAdvice NONE = new JoinAdvice(Optional::empty, Optional::empty);
+
+	static JoinAdvice of(BeanFactory beans) {
+		return new JoinAdvice(find(beans, CallerTransactions.class), find(beans, IsolationProbe.class));
+	}
+
+	private static <T> Supplier<Optional<T>> find(BeanFactory beans, Class<T> type) {
+		return Memo.of(() -> beans.getBeanProvider(type).stream().findFirst());
+	}
+
+	/** The lookups create beans, and advice must not break a lock during the shutdown. */
+	private static <T> Optional<T> unlessClosing(Supplier<Optional<T>> lookup) {
+		try {
+			return lookup.get();
+		}
+		catch (BeanCreationNotAllowedException ex) {
+			return Optional.empty();
+		}
+	}
+
+	/** Return whether the lease is that of a method with its own transaction. */
+	boolean needNotJoin(ManagedLease lease) {
+		return unlessClosing(() -> this.callers.get().filter((found) -> found.canSuspendFor(lease.request().caller())))
+			.isPresent();
+	}
+
+	static String remedy(ManagedLease lease) {
+		return "Set joinTransaction = false on the lock of " + lease.request().caller()
+				+ ", unless its caller goes on to change what that lock protects";
+	}
+
+	/** Return the exception for a lease whose claim has failed in an open transaction. */
+	RuntimeException explain(RuntimeException failure, ManagedLease lease) {
+		if (failure instanceof TransactionConflictException conflict && needNotJoin(lease)) {
+			return conflict.withRemedy(remedy(lease));
+		}
+		Report readOnly = TransactionReports.readOnly();
+		return (failure instanceof InvalidLockDefinitionException refusal
+				&& refusal.getProblem().equals(readOnly.problem()) && needNotJoin(lease))
+						? readOnly.underLock(lease.key()).withRemedy(remedy(lease)).refusal() : failure;
+	}
+
+	/** Return the report for a lease that has joined an open transaction. */
+	Report explain(Report report, ManagedLease lease) {
+		return needNotJoin(lease) ? report.withRemedy(remedy(lease)) : report;
+	}
+
+	/** As {@link IsolationProbe#mayKeepSnapshot}, for any transaction. */
+	boolean mayKeepSnapshot(TransactionExecution transaction) {
+		Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+		return (declared != null) ? declared > TransactionDefinition.ISOLATION_READ_COMMITTED
+				: unlessClosing(this.probe).map((database) -> database.mayKeepSnapshot(transaction)).orElse(true);
+	}
+
+}

@@ -1,0 +1,57 @@
+package org.lockspring.transaction.internal.fence;
+
+import org.lockspring.LockLostException;
+import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.LockRequest;
+import org.lockspring.core.ManagedLease;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.report.TerminationObserver;
+import org.lockspring.transaction.internal.CheckingGuard;
+import org.lockspring.transaction.internal.Claimant;
+
+/**
+ * A lease as the guards of one transaction see it.
+ *
+ * @param commitsBefore the lease's commits before that transaction
+ */
+record LeaseClaimant(ManagedLease lease, long commitsBefore) implements Claimant {
+
+	LeaseClaimant(ManagedLease lease) {
+		this(lease, lease.commits());
+	}
+
+	/** Return the guard that takes the claims of this lease. */
+	FencingGuard at(FencingGuard guard) {
+		return (guard instanceof CheckingGuard checking) ? checking.terminatingFor(this).orElse(guard) : guard;
+	}
+
+	@Override
+	public boolean isValid() {
+		// A transaction may keep the lock of a handle that is closed
+		return this.lease.acquisition().isValid();
+	}
+
+	@Override
+	public boolean isConfirmed() {
+		return isValid() && this.lease.isConfirmed();
+	}
+
+	@Override
+	public void endedStaleTransaction() {
+		if (this.lease.acquisition() instanceof TerminationObserver observer) {
+			observer.endedStaleTransaction();
+		}
+	}
+
+	@Override
+	public RuntimeException disconnected(boolean committing) {
+		LockLostException lost = new LockLostException(
+				"Lock %s was lost, and the database connection of its transaction was ended, probably by the next holder"
+					.formatted(LockRequest.describe(this.lease.key())));
+		this.lease.lose(lost);
+		return committing ? new LockOutcomeUnknownException(
+				lost.getMessage() + ". The commit had begun, so check the data before you repeat the call", lost)
+				: this.lease.outcome(lost, this.commitsBefore);
+	}
+
+}

@@ -1,0 +1,323 @@
+package org.lockspring.autoconfigure.internal.check;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.annotation.DistributedLock;
+import org.lockspring.assumption.LockMistakes;
+import org.lockspring.assumption.OnMistake;
+import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
+import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.autoconfigure.ReportedMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.memory.MemoryLockBackend;
+
+import org.springframework.aot.AotDetector;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.SpringProperties;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
+import org.springframework.core.env.SimpleCommandLinePropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.ByteArrayResource;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+/** Names and values of properties that silently remove the protection. */
+@Tag("extended")
+class PropertyMistakeTests {
+
+	private ApplicationContextRunner runner = new ApplicationContextRunner()
+		.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class,
+				LocalLockAutoConfiguration.class))
+		.withBean(MemoryLockBackend.class);
+
+	private List<String> reports(PropertySource<?> source) {
+		List<String> reports = new ArrayList<>();
+		this.runner.withInitializer((context) -> {
+			context.getEnvironment().getPropertySources().addFirst(source);
+			ConfigurationPropertySources.attach(context.getEnvironment());
+		}).run((context) -> reports.addAll(ReportedMistakes.of(context)));
+		return reports;
+	}
+
+	private List<String> reports(String... lines) {
+		return reports(source(lines));
+	}
+
+	/** Names in upper case are environment variables. */
+	private static PropertySource<?> source(String... lines) {
+		Map<String, Object> values = new HashMap<>();
+		for (String line : lines) {
+			values.put(line.substring(0, line.indexOf('=')), line.substring(line.indexOf('=') + 1));
+		}
+		return Character.isUpperCase(lines[0].charAt(0))
+				? new SystemEnvironmentPropertySource("test-systemEnvironment", values)
+				: new MapPropertySource("file", values);
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			lock.corectness.backend=jdbc          | lock.correctness.backend
+			lock.correctness.bakcend=jdbc         | lock.correctness.backend
+			lock.backend=jdbc                     | lock.correctness.backend or lock.efficiency.backend
+			lock.redlock.node=redis://a           | lock.redlock.nodes
+			lock.redlock.node[1]=redis://a        | lock.redlock.nodes
+			lock.redis.nodes=redis://a            | lock.redlock.nodes
+			lock.endpoints=http://a               | lock.etcd.endpoints
+			lock.etcd.username=me                 | lock.etcd.user
+			lock.zookeeper.connection-string=a:1  | lock.zookeeper.connect-string
+			lock.tll=5s                           | lock.ttl
+			lock.enable=false                     | lock.enabled
+			lock.name-spaces=orders               | lock.namespace
+			lock.wait.time=5s                     | lock.wait-time
+			lock.max-hold=2h                      | lock.renewal.max-hold
+			lock.correctness.ttl=5s               | lock.ttl
+			lock.jdbc.enabled=false               | lock.fencing.jdbc.enabled
+			lock.jdbc.data-source=main            | lock.fencing.jdbc.data-source
+			lock.fencing.hosts=ledger             | lock.fencing.http.hosts
+			lock.lock.ttl=5s                      | lock.ttl
+			locks.namespace=orders                | lock.namespace
+			spring.lock.correctness.backend=jdbc  | lock.correctness.backend
+			lock_ttl=5s                           | lock.ttl
+			LOCK_BACKEND=jdbc                     | LOCK_CORRECTNESS_BACKEND or LOCK_EFFICIENCY_BACKEND
+			LOCK_CORECTNESS_BACKEND=jdbc          | LOCK_CORRECTNESS_BACKEND
+			LOCK_REDLOCK_NODE_0=redis://a         | LOCK_REDLOCK_NODES
+			LOCK_MAX_HOLD=2h                      | LOCK_RENEWAL_MAXHOLD
+			LOCK_NAME_SPACE=orders                | LOCK_NAMESPACE
+			""")
+	void unknownNameIsCorrected(String line, String corrected) {
+		assertThat(reports(line)).singleElement().asString().contains("no such property", "Write " + corrected + ". ");
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lock.report.ttl=5", "lock.timeout=5s", "lock.prefix=x", "lock.mode=exclusive",
+			"lock.backend=consul", "lock.redis.host=a", "lock.key=k", "lock.jobs.enabled=true", "lock.name=x",
+			"lock=on", "lock[0]=a", "clock.ttl=5s", "app.lock.ttl=5s", "lock.waitTime=5s", "lock.wait_time=5s",
+			"lock.redis=", "lock.fencing.http.hosts[0]=a", "lock.fencing.jdbc.enabled=false", "lock.jpa.refresh=false",
+			"lock.once.initialize-schema=never", "lock.intended.properties[0]=x", "LOCK_TEST_SERVERS=/srv",
+			"LOCK_FILE=/run/a", "LOCK_TTY=tty1", "LOCK_TIMEOUT=5", "LOCK_USER=me", "LOCK_ETCD_PORT=tcp://a:1",
+			"LOCK_ETCD_PASSWORD_FILE=/a", "LOCK_WAIT_TIME=5s", "LOCK_WAITTIME=5s", "LOCK_HAND_OVER_MAX_TIME=5ms",
+			"LOCK_FENCING_HTTP_HOSTS_0=a", "LOCK_FENCING_HTTP_HOSTS_0_=a" })
+	void validOrForeignNameIsNotReported(String line) {
+		assumeFalse(line.endsWith("=") && SpringBootVersion.getVersion().startsWith("3."),
+				"its binder refuses an empty group");
+		assertThat(reports(line)).isEmpty();
+	}
+
+	@Test
+	void everyPropertyIsKnownInEverySpelling() {
+		List<KnownProperty> known = KnownProperty.all();
+		assertThat(known).hasSizeGreaterThan(50);
+		Map<String, Object> file = new HashMap<>();
+		Map<String, Object> variables = new HashMap<>();
+		known.stream().map((property) -> property.name().toString()).forEach((name) -> {
+			List.of(name, name.replace('-', '_'), name.replace("-", "")).forEach((each) -> file.put(each, "1"));
+			String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
+			List.of(variable.replace('-', '_'), variable.replace("-", "")).forEach((each) -> variables.put(each, "1"));
+		});
+		StandardEnvironment environment = new StandardEnvironment();
+		environment.getPropertySources().addFirst(new MapPropertySource("file", file));
+		environment.getPropertySources()
+			.addFirst(new SystemEnvironmentPropertySource("all-systemEnvironment", variables));
+		LockMistakes mistakes = new LockMistakes(OnMistake.WARN);
+		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory()).check(Reporter.of(mistakes));
+		assertThat(mistakes.list()).isEmpty();
+	}
+
+	@Test
+	void commandLineIsChecked() {
+		assertThat(reports(new SimpleCommandLinePropertySource("--lock.eficiency.backend=redis"))).singleElement()
+			.asString()
+			.startsWith("lock.eficiency.backend: ");
+	}
+
+	@Test
+	void yamlIsChecked() throws Exception {
+		assertThat(reports(new YamlPropertySourceLoader().load("yaml", new ByteArrayResource("""
+				lock:
+				  ttl: 30
+				  fencing.http.hosts: []
+				  zookeeper:
+				    connect-string:
+				      - a:2181
+				      - b:2181
+				""".getBytes(UTF_8))).get(0))).satisfiesExactly(
+				(report) -> assertThat(report).startsWith("lock.zookeeper.connect-string: it takes one value"),
+				(report) -> assertThat(report).startsWith("lock.ttl: \"30\" has no unit"));
+	}
+
+	@Test
+	void namesThatTheApplicationUsesAreNotReported() {
+		String[] lines = { "lock.backend=redis", "lock.max-hold=2h", "lock.jdbc.ttl=5s", "lock.enable=false",
+				"lock.nodes[0]=a", "lock.endpoints=a", "lock.redlock.node=a", "lock.redlocks.nodes=a", "lock.tll=5s",
+				"app.time=${lock.tll}" };
+		assertThat(reports(lines)).hasSize(8);
+		this.runner = this.runner.withUserConfiguration(Application.class);
+		assertThat(reports(lines)).singleElement().asString().startsWith("lock.redlock.node: ");
+	}
+
+	@Test
+	void variableThatAPlaceholderReadsIsNotReported() {
+		this.runner = this.runner.withPropertyValues("lock.efficiency.backend=${LOCK_BACKEND}");
+		assertThat(reports("LOCK_BACKEND=memory")).isEmpty();
+	}
+
+	@Test
+	void namesAreNotCheckedAfterAotProcessing() {
+		this.runner = this.runner.withBean("afterConfiguration", BeanFactoryPostProcessor.class,
+				() -> (beanFactory) -> SpringProperties.setFlag(AotDetector.AOT_ENABLED));
+		try {
+			assertThat(reports("lock.backend=jdbc", "lock.ttl=30")).singleElement().asString().startsWith("lock.ttl: ");
+		}
+		finally {
+			SpringProperties.setProperty(AotDetector.AOT_ENABLED, null);
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+			lock.ttl=30                           | means 30 milliseconds. Write "30s", or "30ms" if
+			LOCK_WAIT_TIME=5                      | lock.wait-time: "5" has no unit
+			lock.ttl=${UNDEFINED_TTL:3600}        | Write "3600s"
+			lock.once.retention=90                | Write "90d", or "90ms"
+			lock.once.retention=3M                | minutes, not months. Write "90d" for months, or "3m"
+			lock.namespace=${UNDEFINED_APP}       | '${UNDEFINED_APP}' is not resolved
+			lock.namespace=shop-$(STAGE)          | '$(STAGE)' is not resolved
+			lock.fencing.http.hosts=a,${UNDEFINED} | '${UNDEFINED}' is not resolved
+			spring.application.name=@project.name@ | spring.application.name: the placeholder '@project.name@'
+			lock.namespace=${UNDEFINED_APP:}      | lock.namespace: it is empty
+			spring.application.name=              | the namespace 'application'
+			lock.correctness.backend=             | whichever store is available
+			lock.tables.schema=                   | the connection's schema
+			lock.fencing.jdbc.data-source=        | the primary DataSource
+			`lock.namespace=orders `              | Write orders,
+			lock.namespace="orders"               | Write orders,
+			""")
+	void misreadValueIsReported(String line, String text) {
+		assertThat(reports(line)).singleElement().asString().contains(text);
+	}
+
+	@Test
+	void plausibleMillisecondsAreNotReported() {
+		assertThat(reports("lock.ttl=30000", "lock.wait-time=500", "lock.redlock.node-timeout=50")).isEmpty();
+	}
+
+	@Test
+	void unresolvedApplicationNameStopsTheApplication() {
+		this.runner.withPropertyValues("spring.application.name=${UNDEFINED_APP}")
+			.run((context) -> assertThat(context).getFailure().rootCause().hasMessageContaining("UNDEFINED_APP"));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lock.wait-time=0", "lock.ttl=30ms", "lock.ttl=PT1M", "lock.ttl=1M", "lock.ttl=",
+			"lock.once.retention=90m", "lock.namespace=${UNDEFINED_APP:orders}", "lock.namespace=my shop",
+			"lock.etcd.password=a${b}", "lock.etcd.user=", "lock.etcd.ssl.bundle=", "spring.application.name=orders" })
+	void valueThatMeansWhatItSaysIsNotReported(String line) {
+		assertThat(reports(line)).isEmpty();
+	}
+
+	@Test
+	void applicationNameIsNotCheckedBesideANamespace() {
+		assertThat(reports("lock.namespace=orders", "spring.application.name=@project.name@")).isEmpty();
+	}
+
+	@Test
+	void localDevelopmentNeedsNoVariables() {
+		assertThat(reports("lock.enabled=false", "lock.namespace=${UNDEFINED_APP}", "lock.correctness.backend="))
+			.isEmpty();
+	}
+
+	@Test
+	void intentionCanBeStated() {
+		assertThat(reports("lock.backend=jdbc", "lock.namespace=${UNDEFINED_APP}", "lock.tll=5s",
+				"lock.intended.properties=lock.backend, lock.namespace,"))
+			.singleElement()
+			.asString()
+			.startsWith("lock.tll: ");
+		assertThat(reports("LOCK_MAX_HOLD=2h", "LOCK_INTENDED_PROPERTIES=LOCK_MAX_HOLD")).isEmpty();
+	}
+
+	@Test
+	void mistakeCanStopTheApplication() {
+		this.runner.withPropertyValues("lock.on-mistake=fail", "lock.backend=jdbc")
+			.run((context) -> assertThat(context).getFailure()
+				.isInstanceOf(InvalidLockDefinitionException.class)
+				.hasMessageContaining("lock.backend"));
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	static class Application {
+
+		@Bean
+		Reports reports(@Value("${lock.backend}") String backend) {
+			return new Reports();
+		}
+
+		@Bean
+		@ConditionalOnProperty(prefix = "lock", name = "enable")
+		String absent() {
+			return "";
+		}
+
+		@Bean
+		@Lazy
+		@ConfigurationProperties("lock")
+		Shared shared() {
+			return new Shared();
+		}
+
+		@Bean
+		@Lazy
+		@ConfigurationProperties("lock.redlocks")
+		Shared own() {
+			return new Shared();
+		}
+
+	}
+
+	static class Reports {
+
+		@Value("${lock.max-hold:1h}")
+		String maxHold;
+
+		@DistributedLock(key = "report", ttl = "${lock.jdbc.ttl}")
+		public void write() {
+		}
+
+	}
+
+	static class Shared {
+
+		List<String> nodes;
+
+		String endpoints;
+
+	}
+
+}
