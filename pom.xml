@@ -38,6 +38,7 @@
 		<module>lock-spring-boot-3</module>
 		<module>lock-spring-boot-starter</module>
 		<module>sample-app</module>
+		<module>integration-tests</module>
 	</modules>
 
 	<properties>
@@ -64,6 +65,7 @@
 		<flatten.version>1.7.3</flatten.version>
 		<gpg-plugin.version>3.2.8</gpg-plugin.version>
 		<japicmp.version>0.27.0</japicmp.version>
+		<jedis-mock.version>1.1.17</jedis-mock.version>
 		<jetcd.version>0.8.7</jetcd.version>
 		<!-- The last line that runs on Java 17; only tests use it -->
 		<jooq.version>3.19.28</jooq.version>
@@ -74,6 +76,7 @@
 		<mongo-java-server.version>1.47.0</mongo-java-server.version>
 		<nullaway.version>0.14.3</nullaway.version>
 		<properties-plugin.version>1.2.1</properties-plugin.version>
+		<redisson.version>4.7.0</redisson.version>
 		<resilience4j.version>2.3.0</resilience4j.version>
 		<shedlock.version>7.10.1</shedlock.version>
 		<spring-javaformat.version>0.0.48</spring-javaformat.version>
@@ -89,8 +92,8 @@
 		<tests.excluded>extended,slow,large-model</tests.excluded>
 		<!-- A test method that takes longer counts as hung -->
 		<test.timeout-seconds>300</test.timeout-seconds>
-		<!-- The campaign, the benchmarks and the stacks use the servers of the tests: their profiles set "package" -->
-		<test-jar.phase>none</test-jar.phase>
+		<!-- Other modules use the servers and fixtures of the library's tests -->
+		<test-jar.phase>package</test-jar.phase>
 		<!-- Only the sample is an application: spring-boot:run with -am passes the other modules by -->
 		<spring-boot.run.skip>true</spring-boot.run.skip>
 	</properties>
@@ -447,6 +450,7 @@
 			<properties>
 				<skipTests>true</skipTests>
 				<maven.install.skip>true</maven.install.skip>
+				<test-jar.phase>none</test-jar.phase>
 				<release.directory>${maven.multiModuleProjectDirectory}/target/release</release.directory>
 				<altDeploymentRepository>bundle::file://${release.directory}/staging</altDeploymentRepository>
 			</properties>
@@ -647,7 +651,6 @@
 			</modules>
 			<properties>
 				<skipTests>true</skipTests>
-				<test-jar.phase>package</test-jar.phase>
 			</properties>
 		</profile>
 		<profile>
@@ -658,7 +661,6 @@
 			</modules>
 			<properties>
 				<skipTests>true</skipTests>
-				<test-jar.phase>package</test-jar.phase>
 			</properties>
 		</profile>
 		<profile>
@@ -669,7 +671,6 @@
 			</modules>
 			<properties>
 				<skipTests>true</skipTests>
-				<test-jar.phase>package</test-jar.phase>
 			</properties>
 		</profile>
 		<profile>

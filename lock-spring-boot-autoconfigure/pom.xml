@@ -11,11 +11,6 @@
 	<name>Lock for Spring Boot: code</name>
 	<description>The API, backends, fencing guards and auto-configuration. Every dependency is optional</description>
 
-	<properties>
-		<jedis-mock.version>1.1.17</jedis-mock.version>
-		<redisson.version>4.7.0</redisson.version>
-	</properties>
-
 	<dependencies>
 		<!-- All are optional, even Spring Boot: Gradle would raise the application's versions to ours -->
 		<dependency>
@@ -400,21 +395,6 @@
 				</dependency>
 				<dependency>
 					<groupId>org.springframework.boot</groupId>
-					<artifactId>spring-boot-amqp</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.springframework.boot</groupId>
-					<artifactId>spring-boot-jms</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.springframework.boot</groupId>
-					<artifactId>spring-boot-kafka</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.springframework.boot</groupId>
 					<artifactId>spring-boot-micrometer-metrics</artifactId>
 					<scope>test</scope>
 				</dependency>
@@ -534,18 +514,6 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
-					<groupId>org.apache.artemis</groupId>
-					<artifactId>artemis-jakarta-server</artifactId>
-					<scope>test</scope>
-					<!-- Spring Boot would choose this pool in the tests that hide the others -->
-					<exclusions>
-						<exclusion>
-							<groupId>org.apache.commons</groupId>
-							<artifactId>commons-dbcp2</artifactId>
-						</exclusion>
-					</exclusions>
-				</dependency>
-				<dependency>
 					<groupId>org.apache.curator</groupId>
 					<artifactId>curator-test</artifactId>
 					<scope>test</scope>
@@ -563,11 +531,6 @@
 				<dependency>
 					<groupId>org.liquibase</groupId>
 					<artifactId>liquibase-core</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.jooq</groupId>
-					<artifactId>jooq</artifactId>
 					<scope>test</scope>
 				</dependency>
 				<dependency>
@@ -601,31 +564,9 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
-					<groupId>org.springframework.amqp</groupId>
-					<artifactId>spring-rabbit-test</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.springframework.data</groupId>
-					<artifactId>spring-data-jdbc</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
 					<groupId>org.springframework.integration</groupId>
 					<artifactId>spring-integration-redis</artifactId>
 					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.springframework.kafka</groupId>
-					<artifactId>spring-kafka-test</artifactId>
-					<scope>test</scope>
-					<!-- No test uses Kafka Streams, whose RocksDB is a large download -->
-					<exclusions>
-						<exclusion>
-							<groupId>org.apache.kafka</groupId>
-							<artifactId>kafka-streams-test-utils</artifactId>
-						</exclusion>
-					</exclusions>
 				</dependency>
 				<dependency>
 					<groupId>org.springframework.modulith</groupId>
@@ -652,11 +593,6 @@
 					</exclusions>
 				</dependency>
 				<dependency>
-					<groupId>io.github.resilience4j</groupId>
-					<artifactId>resilience4j-spring6</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
 					<groupId>org.springframework.retry</groupId>
 					<artifactId>spring-retry</artifactId>
 					<scope>test</scope>
@@ -667,30 +603,9 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
-					<groupId>org.springframework.security</groupId>
-					<artifactId>spring-security-config</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.hibernate.orm</groupId>
-					<artifactId>hibernate-envers</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
 					<groupId>org.eclipse.persistence</groupId>
 					<artifactId>org.eclipse.persistence.jpa</artifactId>
 					<version>${eclipselink.version}</version>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>org.hibernate.validator</groupId>
-					<artifactId>hibernate-validator</artifactId>
-					<scope>test</scope>
-				</dependency>
-				<dependency>
-					<groupId>com.baomidou</groupId>
-					<artifactId>dynamic-datasource-spring</artifactId>
-					<version>${dynamic-datasource.version}</version>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

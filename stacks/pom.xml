@@ -30,7 +30,21 @@
 			<artifactId>lock-spring-boot-starter</artifactId>
 		</dependency>
 		<dependency>
-			<!-- The bank and the servers -->
+			<!-- The bank. The stack chooses its own libraries -->
+			<groupId>org.lockspring</groupId>
+			<artifactId>lock-spring-boot-integration-tests</artifactId>
+			<version>${project.version}</version>
+			<type>test-jar</type>
+			<scope>test</scope>
+			<exclusions>
+				<exclusion>
+					<groupId>*</groupId>
+					<artifactId>*</artifactId>
+				</exclusion>
+			</exclusions>
+		</dependency>
+		<dependency>
+			<!-- The servers -->
 			<groupId>org.lockspring</groupId>
 			<artifactId>lock-spring-boot-autoconfigure</artifactId>
 			<version>${project.version}</version>

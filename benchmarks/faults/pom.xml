@@ -15,7 +15,6 @@
 		<skipTests>false</skipTests>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.deploy.skip>true</maven.deploy.skip>
-		<redisson.version>4.7.0</redisson.version>
 		<!-- How long all of it may take: 3m, 10m, 1h -->
 		<faults.duration>10m</faults.duration>
 		<!-- How long each run has faults; empty to fill the duration -->

@@ -27,7 +27,6 @@
 		<benchmarks.start.rounds>15</benchmarks.start.rounds>
 		<jmh.version>1.37</jmh.version>
 		<lock4j.version>2.2.7</lock4j.version>
-		<redisson.version>4.7.0</redisson.version>
 		<shedlock-mongo.version>7.6.0</shedlock-mongo.version>
 	</properties>
 

@@ -12,7 +12,6 @@
 
 	<properties>
 		<mybatis-plus.version>3.5.16</mybatis-plus.version>
-		<redisson.version>4.7.0</redisson.version>
 	</properties>
 
 	<dependencies>

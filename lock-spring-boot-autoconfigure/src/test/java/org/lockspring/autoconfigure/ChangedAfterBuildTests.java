@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.internal.condition.ConditionInputs;
-import org.lockspring.manual.Manual;
+import org.lockspring.testing.Manual;
 
 import org.springframework.aot.generate.ClassNameGenerator;
 import org.springframework.aot.generate.DefaultGenerationContext;

@@ -81,7 +81,7 @@ class WorkOnceGuideTests {
 	static void assertCopied(String page, String start, Class<?> test) throws IOException {
 		String guide = Files.readString(Path.of("../docs", page));
 		int begin = guide.indexOf(start);
-		String source = Files.readString(Path.of("src/test/java/org/lockspring/jdbc", test.getSimpleName() + ".java"));
+		String source = Files.readString(Path.of("src/test/java", test.getName().replace('.', '/') + ".java"));
 		assertThat(words(source)).contains(words(guide.substring(begin, guide.indexOf("```", begin))));
 	}
 

@@ -36,6 +36,7 @@ import org.lockspring.laws.ReactivePrograms.Outer;
 import org.lockspring.laws.ReactivePrograms.Own;
 import org.lockspring.laws.ReactivePrograms.Step;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.SuspendingSections;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.Disposable;
 import reactor.core.Exceptions;

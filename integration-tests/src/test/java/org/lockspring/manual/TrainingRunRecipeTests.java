@@ -8,10 +8,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
-import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.annotation.OnBusy;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.FreePorts;
+import org.lockspring.testing.Manual;
 
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;

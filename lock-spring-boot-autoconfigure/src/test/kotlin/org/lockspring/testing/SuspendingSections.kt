@@ -1,4 +1,4 @@
-package org.lockspring.laws
+package org.lockspring.testing
 
 import kotlinx.coroutines.reactor.awaitSingleOrNull
 import kotlinx.coroutines.reactor.mono

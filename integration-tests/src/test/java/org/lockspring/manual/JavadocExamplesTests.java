@@ -17,6 +17,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockRegistry;
+import org.lockspring.testing.Manual;
 import org.lockspring.transaction.LockedTransactionTemplate;
 
 import org.springframework.beans.factory.annotation.Autowired;
@@ -69,7 +70,7 @@ class JavadocExamplesTests extends ExampleFixture {
 		String tested = StringUtils
 			.trimAllWhitespace(Manual.read(Path.of("src/test/java/org/lockspring/manual/JavadocExamplesTests.java")));
 		List<String> examples = Pattern.compile("(?s)<pre>(.*?)</pre>")
-			.matcher(Manual.read(Path.of("src/main/java/org/lockspring", type + ".java")))
+			.matcher(Manual.read(Manual.LIBRARY.resolve("src/main/java/org/lockspring/" + type + ".java")))
 			.results()
 			.map((example) -> HtmlUtils.htmlUnescape(example.group(1).replaceAll("(?m)^\\s*\\*", "")))
 			.toList();

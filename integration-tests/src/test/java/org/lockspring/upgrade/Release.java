@@ -20,9 +20,10 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 import org.lockspring.LockRequest;
-import org.lockspring.manual.Manual;
+import org.lockspring.testing.Manual;
 import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.TestJvm;
+
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.function.ThrowingFunction;
 

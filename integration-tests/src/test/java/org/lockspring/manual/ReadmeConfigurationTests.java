@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.lockspring.CurrentLock;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.testing.Manual;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;

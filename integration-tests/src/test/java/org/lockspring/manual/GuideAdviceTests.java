@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.lockspring.testing.Manual;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.WebApplicationType;
@@ -49,7 +50,7 @@ class GuideAdviceTests {
 
 	private static String constants() throws IOException {
 		StringBuilder constants = new StringBuilder();
-		for (Path file : Manual.files(Path.of("target/classes"), ".class")) {
+		for (Path file : Manual.files(Manual.LIBRARY.resolve("target/classes"), ".class")) {
 			constants.append(Files.readString(file, StandardCharsets.ISO_8859_1));
 		}
 		return constants.toString();

@@ -1,4 +1,4 @@
-package org.lockspring.manual;
+package org.lockspring.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,9 +14,11 @@ import org.springframework.boot.json.JsonParserFactory;
 /** The pages of the manual, and the metadata that they must agree with. */
 public final class Manual {
 
-	static final Path ROOT = Path.of("..");
+	public static final Path ROOT = Path.of("..");
 
-	static final Path DOCS = ROOT.resolve("docs");
+	public static final Path DOCS = ROOT.resolve("docs");
+
+	public static final Path LIBRARY = ROOT.resolve("lock-spring-boot-autoconfigure");
 
 	private Manual() {
 	}
@@ -56,7 +58,7 @@ public final class Manual {
 	}
 
 	/** Return the parts of that file. The first lock needs only the first part. */
-	static List<String> readmeYamlBlocks() {
+	public static List<String> readmeYamlBlocks() {
 		return Pattern.compile("(?s)```yaml\n(.*?)```")
 			.matcher(read(ROOT.resolve("README.md")))
 			.results()
@@ -67,7 +69,7 @@ public final class Manual {
 	/** Return the entries of Spring Boot's configuration metadata. */
 	@SuppressWarnings("unchecked")
 	public static List<Map<String, Object>> properties() {
-		String metadata = read(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
+		String metadata = read(LIBRARY.resolve("target/classes/META-INF/spring-configuration-metadata.json"));
 		return (List<Map<String, Object>>) JsonParserFactory.getJsonParser().parseMap(metadata).get("properties");
 	}
 

@@ -1,4 +1,4 @@
-package org.lockspring.versions;
+package org.lockspring.testing;
 
 import java.util.regex.Pattern;
 

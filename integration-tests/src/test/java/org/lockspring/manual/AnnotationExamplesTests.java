@@ -19,6 +19,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.Manual;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;

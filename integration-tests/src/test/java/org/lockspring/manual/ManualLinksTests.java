@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
+import org.lockspring.testing.Manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -14,7 +14,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.lockspring.manual.Manual;
+import org.lockspring.testing.Manual;
 
 import org.springframework.boot.SpringBootVersion;
 

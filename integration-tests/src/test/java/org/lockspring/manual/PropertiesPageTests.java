@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.Test;
 import org.lockspring.autoconfigure.internal.LockBackendType;
+import org.lockspring.testing.Manual;
 
 import org.springframework.util.ClassUtils;
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockLostException;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.databases.Orders.Stock;
-import org.lockspring.manual.Manual;
+import org.lockspring.testing.Manual;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;

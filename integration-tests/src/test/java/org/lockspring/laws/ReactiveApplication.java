@@ -22,6 +22,7 @@ import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.SuspendingSections;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;

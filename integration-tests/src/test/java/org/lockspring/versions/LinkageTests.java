@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.lockspring.testing.Manual;
 
 import org.springframework.asm.ClassWriter;
 import org.springframework.asm.MethodVisitor;
@@ -35,7 +36,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("extended")
 class LinkageTests {
 
-	private static final Path CLASSES = Path.of("target/classes");
+	private static final Path CLASSES = Manual.LIBRARY.resolve("target/classes");
 
 	private static final String VERSION = SpringBootVersion.getVersion();
 

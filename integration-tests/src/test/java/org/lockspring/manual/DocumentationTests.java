@@ -1,4 +1,4 @@
-package org.lockspring.autoconfigure;
+package org.lockspring.manual;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.manual.Manual;
+import org.lockspring.testing.Manual;
 
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
 import org.springframework.boot.convert.ApplicationConversionService;
@@ -125,7 +125,10 @@ class DocumentationTests {
 
 	@Test
 	void javaFragmentsAreCopiesOfTestedCode() {
-		List<String> sources = Stream.concat(Manual.files(Path.of("src/test"), ".java").stream(), Stream.of(BANK))
+		List<String> sources = Stream
+			.of(Manual.files(Path.of("src/test"), ".java"), Manual.files(Manual.LIBRARY.resolve("src/test"), ".java"),
+					List.of(BANK))
+			.flatMap(List::stream)
 			.map((file) -> StringUtils.trimAllWhitespace(Manual.read(file)))
 			.toList();
 		assertThat(blocks("java")).filteredOn(DocumentationTests::isFragment)
@@ -144,7 +147,7 @@ class DocumentationTests {
 	@Test
 	void kotlinExamplesAreTestedFiles() {
 		for (String example : blocks("kotlin")) {
-			assertThat(Path.of("src/test/kotlin/example/kotlin", typeOf(example) + ".kt"))
+			assertThat(Manual.LIBRARY.resolve("src/test/kotlin/example/kotlin/" + typeOf(example) + ".kt"))
 				.hasContent("package example.kotlin\n\n" + example);
 		}
 	}
