@@ -212,13 +212,13 @@ class ArchitectureTests {
 			"Campaign#awaitDecision", "FactoryConnections#accept", "FenceClaim#requireAccepted",
 			"FencedR2dbcTransactionManager#abandon", "LeaseLoss#publish", "LeaderElection#failed",
 			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
-			"ListenerGuard#pause", "LockLines#reportMaxHold", "LockLines#reportWait",
+			"ListenerGuard#pause", "LockCoordinator#reportMaxHold", "LockCoordinator#reportWait",
 			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
 			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#leaveQuietly",
 			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
 			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
 			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",
-			"Succession#terminate", "TableCleanup#run", "TransactionClaims#notRestored", "TransactionFence#acquired",
+			"Takeover#terminate", "TableCleanup#run", "TransactionClaims#notRestored", "TransactionFence#acquired",
 			"TransactionFence#fence");
 
 	@ArchTest

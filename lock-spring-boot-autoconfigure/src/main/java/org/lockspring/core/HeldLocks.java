@@ -11,7 +11,7 @@ import org.lockspring.LockHolder;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.backend.internal.StoredNames;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.Owners;
 import org.lockspring.fencing.internal.StoredOwner;
 
@@ -80,7 +80,8 @@ public final class HeldLocks {
 		String name = this.names.of(key);
 		return this.backends.stream().anyMatch((backend) -> {
 			StoredLock lock = backend.find(name);
-			return lock != null && StoredOwner.matches(lock.owner(), owner) && LockLines.join(backend.delete(lock));
+			return lock != null && StoredOwner.matches(lock.owner(), owner)
+					&& LockCoordinator.join(backend.delete(lock));
 		});
 	}
 

@@ -15,7 +15,7 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.core.internal.queue.Caller;
 import org.lockspring.core.internal.queue.Effect;
 import org.lockspring.core.internal.queue.Event;
-import org.lockspring.core.internal.queue.LockLine;
+import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.core.internal.queue.Owners;
 import org.lockspring.core.internal.queue.Rules;
 import org.lockspring.memory.MemoryLockBackend;
@@ -33,7 +33,7 @@ class LongWaitTests {
 
 	private final Owners owners = new Owners("billing");
 
-	private final LockLine line = new LockLine("app:{k}",
+	private final LockStateMachine line = new LockStateMachine("app:{k}",
 			new Rules(HandOverLimits.DEFAULT.forLines(), this.owners, Owners::holder, () -> 0.5, false));
 
 	private final List<Long> reports = new ArrayList<>();

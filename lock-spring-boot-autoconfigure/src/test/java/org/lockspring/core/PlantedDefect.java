@@ -10,63 +10,65 @@ import java.util.Map;
  */
 enum PlantedDefect {
 
-	SIGNAL_IS_IGNORED("LockLine", "if (this.state == State.WAITING && this.answers.isKnown()) {", "if (false) {"),
+	SIGNAL_IS_IGNORED("LockStateMachine", "if (this.state == State.WAITING && this.answers.isKnown()) {",
+			"if (false) {"),
 
-	DEADLINE_OF_A_LEASE_IS_NOT_MONITORED("Tenure", "long end = now + held.remaining(now);", "long end = NEVER;"),
+	DEADLINE_OF_A_LEASE_IS_NOT_MONITORED("HoldRenewal", "long end = now + held.remaining(now);", "long end = NEVER;"),
 
-	DEADLINE_OF_A_CALLER_IS_NOT_MONITORED("LockLine",
+	DEADLINE_OF_A_CALLER_IS_NOT_MONITORED("LockStateMachine",
 			"long deadline = this.answers.isKnown() ? this.queue.earliestDeadline() : NEVER;",
 			"long deadline = NEVER;"),
 
-	EXPIRED_ENTRY_IS_HANDED_OVER("LockLine, Validity", "if (held.remaining(this.now) <= 0) {", "if (false) {",
+	EXPIRED_ENTRY_IS_HANDED_OVER("LockStateMachine, Validity", "if (held.remaining(this.now) <= 0) {", "if (false) {",
 			"&& left > ttl - ttl / 3", ""),
 
 	OLD_ENTRY_IS_HANDED_OVER("Validity", "&& left > ttl - ttl / 3", ""),
 
-	LATE_ANSWER_REVIVES_A_LEASE("Tenure", "else if (held.remaining(now) > 0) {", "else {"),
+	LATE_ANSWER_REVIVES_A_LEASE("HoldRenewal", "else if (held.remaining(now) > 0) {", "else {"),
 
-	LATE_GRANT_IS_ACCEPTED("LockLine", "if (this.now >= end) {", "if (false) {"),
+	LATE_GRANT_IS_ACCEPTED("LockStateMachine", "if (this.now >= end) {", "if (false) {"),
 
-	UNANSWERED_HANDOVER_LEAVES_THE_OLD_ENTRY("LockLine", "releaseReplaced(request.replaced());", ""),
+	UNANSWERED_HANDOVER_LEAVES_THE_OLD_ENTRY("LockStateMachine", "releaseReplaced(request.replaced());", ""),
 
-	UNANSWERED_REQUEST_LEAVES_AN_ENTRY("LockLine", "if (answered.failure() instanceof LockException) {",
+	UNANSWERED_REQUEST_LEAVES_AN_ENTRY("LockStateMachine", "if (answered.failure() instanceof LockException) {",
 			"if (false) {"),
 
 	NO_ALLOWANCE_FOR_CLOCK_DRIFT("Validity", "return nanos - nanos / 100 - Duration.ofMillis(2).toNanos();",
 			"return nanos;"),
 
-	VALIDITY_BEGINS_WITH_THE_ANSWER("LockLine", "long end = sentAt + Validity.of(attempt.ttl());",
+	VALIDITY_BEGINS_WITH_THE_ANSWER("LockStateMachine", "long end = sentAt + Validity.of(attempt.ttl());",
 			"long end = this.now + Validity.of(attempt.ttl());"),
 
 	RELEASE_IS_NOT_REPEATED("Releases", "return gone != null && (gone", "return gone == null || (gone"),
 
 	WITHDRAWAL_ENDS_TOO_EARLY("Releases", "|| this.sentAt - this.since > this.attempt.ttl().toNanos());", "|| true);"),
 
-	CALLER_IS_NEVER_REFUSED("LockLine", "if (this.answers.isKnown() && this.now >= this.queue.earliestDeadline()) {",
-			"if (false) {"),
+	CALLER_IS_NEVER_REFUSED("LockStateMachine",
+			"if (this.answers.isKnown() && this.now >= this.queue.earliestDeadline()) {", "if (false) {"),
 
-	GRANT_OF_A_CANCELLED_CALLER_IS_FORGOTTEN("LockLine", "// The caller that the request was for has given up",
+	GRANT_OF_A_CANCELLED_CALLER_IS_FORGOTTEN("LockStateMachine", "// The caller that the request was for has given up",
 			"if (false)"),
 
-	RENEWAL_OUTLIVES_THE_HANDOVER("LockLine", "else if (this.tenure.isRenewing() || !handOver(held)) {",
+	RENEWAL_OUTLIVES_THE_HANDOVER("LockStateMachine", "else if (this.holdRenewal.isRenewing() || !handOver(held)) {",
 			"else if (!handOver(held)) {"),
 
-	EXTENSION_OVERTAKES_A_RENEWAL("Tenure", "if (ttl != null && this.renewals == 0) {", "if (ttl != null) {"),
+	EXTENSION_OVERTAKES_A_RENEWAL("HoldRenewal", "if (ttl != null && this.renewals == 0) {", "if (ttl != null) {"),
 
-	SHORTENED_ENTRY_COUNTS_AS_LONG("Tenure", "change(held, ttl, Math.min(held.end(), now + Validity.of(ttl)));", ""),
+	SHORTENED_ENTRY_COUNTS_AS_LONG("HoldRenewal", "change(held, ttl, Math.min(held.end(), now + Validity.of(ttl)));",
+			""),
 
-	LOST_RENEWAL_IS_FORGOTTEN("Tenure", "this.shortestLost = shortest(request.ttl());", ""),
+	LOST_RENEWAL_IS_FORGOTTEN("HoldRenewal", "this.shortestLost = shortest(request.ttl());", ""),
 
-	LEASE_IS_NOT_RENEWED("Tenure", "renew(held, held.ttl(), false, now, effects);", ""),
+	LEASE_IS_NOT_RENEWED("HoldRenewal", "renew(held, held.ttl(), false, now, effects);", ""),
 
-	LEASE_IS_RENEWED_FOREVER("Tenure", "if (now < this.renewUntil) {", "if (true) {"),
+	LEASE_IS_RENEWED_FOREVER("HoldRenewal", "if (now < this.renewUntil) {", "if (true) {"),
 
-	MIN_HOLD_IS_IGNORED("LockLine", "if (keepUntil > this.now) {", "if (false) {"),
+	MIN_HOLD_IS_IGNORED("LockStateMachine", "if (keepUntil > this.now) {", "if (false) {"),
 
 	KEPT_ENTRY_EXPIRES_BEFORE_ITS_RELEASE("Releases", "Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN)",
 			"Duration.ofNanos(left)"),
 
-	TOKEN_IS_SHARED("LockLine", "if (held.attempt().mode() == LockMode.CORRECTNESS && ", "if (false && "),
+	TOKEN_IS_SHARED("LockStateMachine", "if (held.attempt().mode() == LockMode.CORRECTNESS && ", "if (false && "),
 
 	TOKEN_IS_USED_AFTER_A_LOSS("LeaseLoss", "!this.stale && !isLost()", "!this.stale"),
 
@@ -79,10 +81,10 @@ enum PlantedDefect {
 
 	TOKEN_OF_A_BATCH_HAS_LESS_THAN_ITS_TTL("TokenBatch", "&& now <= this.until", ""),
 
-	BATCH_OUTLIVES_A_SHORTER_TTL("Tenure", "// The entry no longer ends when the unused tokens expect it to",
+	BATCH_OUTLIVES_A_SHORTER_TTL("HoldRenewal", "// The entry no longer ends when the unused tokens expect it to",
 			"if (false)"),
 
-	HOLDERS_OF_A_BATCH_SHARE_AN_OWNER("LockLine", "batch.next(), this.rules.newIdentity())",
+	HOLDERS_OF_A_BATCH_SHARE_AN_OWNER("LockStateMachine", "batch.next(), this.rules.newIdentity())",
 			"batch.next(), held.attempt().owner())"),
 
 	PROCESS_NEVER_YIELDS("Fairness", "return this.limits.enabled() && (this.handOvers",
@@ -90,27 +92,28 @@ enum PlantedDefect {
 
 	PROCESS_TAKES_THE_LOCK_BACK_AT_ONCE("Fairness", "return (long) (pause * (1 + 2 * random) / 3);", "return 0;"),
 
-	RELEASE_OF_AN_OLD_ENTRY_COUNTS_AS_BUSY("LockLine",
+	RELEASE_OF_AN_OLD_ENTRY_COUNTS_AS_BUSY("LockStateMachine",
 			"if (!this.repeated && (this.releasing || this.releases.isUnderWay())) {", "if (false) {"),
 
-	NEXT_RENEWAL_COMES_AFTER_THE_END("Tenure", "Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE))", "pause"),
+	NEXT_RENEWAL_COMES_AFTER_THE_END("HoldRenewal", "Math.min(pause, Math.max(left / 2, MIN_RENEWAL_PAUSE))", "pause"),
 
-	MAX_HOLD_IS_REPORTED_AGAIN("Tenure", "if (this.renewUntil > 0) {", "if (true) {"),
+	MAX_HOLD_IS_REPORTED_AGAIN("HoldRenewal", "if (this.renewUntil > 0) {", "if (true) {"),
 
-	FORMER_TTL_REPLACES_A_SHORTER_ONE("Tenure", "change(held, ttl, Math.min(", "change(held, held.ttl(), Math.min("),
+	FORMER_TTL_REPLACES_A_SHORTER_ONE("HoldRenewal", "change(held, ttl, Math.min(",
+			"change(held, held.ttl(), Math.min("),
 
 	RELEASE_OVERTAKES_THE_REQUEST_TO_KEEP_THE_ENTRY("Releases", "removal.prolonging.add(removal.kept);", ""),
 
-	VALIDITY_OF_A_RENEWAL_BEGINS_WITH_THE_ANSWER("LockLines", "new Event.Renewed(request, sentAt, found)",
+	VALIDITY_OF_A_RENEWAL_BEGINS_WITH_THE_ANSWER("LockCoordinator", "new Event.Renewed(request, sentAt, found)",
 			"new Event.Renewed(request, this.scheduler.now(), found)"),
 
-	DRIVER_DOES_NOT_REPEAT_A_FAILED_RELEASE("LockLines", "boolean retry = failure != null &&",
+	DRIVER_DOES_NOT_REPEAT_A_FAILED_RELEASE("LockCoordinator", "boolean retry = failure != null &&",
 			"boolean retry = false &&"),
 
-	DRIVER_DOES_NOT_WITHDRAW_AFTER_A_LOST_ANSWER("LockLines", "backend(attempt).withdraw(attempt)",
+	DRIVER_DOES_NOT_WITHDRAW_AFTER_A_LOST_ANSWER("LockCoordinator", "backend(attempt).withdraw(attempt)",
 			"CompletableFuture.completedFuture(true)"),
 
-	HOLDER_IS_NOT_TOLD_OF_ITS_LOSS("LockLines", "holding(lose.caller()).lose(lose.found(), executor);", ""),
+	HOLDER_IS_NOT_TOLD_OF_ITS_LOSS("LockCoordinator", "holding(lose.caller()).lose(lose.found(), executor);", ""),
 
 	TIMER_IGNORES_AN_EARLIER_TIME("LockTimer", "if (time < this.next) {", "if (this.next == NEVER && time < NEVER) {"),
 
@@ -128,12 +131,12 @@ enum PlantedDefect {
 
 	READERS_JOIN_FOREVER("Share", "&& this.fairness.allowsHandOver(now)", ""),
 
-	WRITER_DOES_NOT_HOLD_READERS_BACK("LockLine",
+	WRITER_DOES_NOT_HOLD_READERS_BACK("LockStateMachine",
 			"this.reservation = new Reservation(first, this.name, this.rules.newIdentity());", "return;"),
 
-	WRITER_THAT_IS_GONE_HOLDS_READERS_BACK("LockLine", "if (end != null) {", "if (false) {"),
+	WRITER_THAT_IS_GONE_HOLDS_READERS_BACK("LockStateMachine", "if (end != null) {", "if (false) {"),
 
-	LOST_READER_KEEPS_ITS_SHARE("LockLine", "|| held.attempt().shared()) {", ") {"),
+	LOST_READER_KEEPS_ITS_SHARE("LockStateMachine", "|| held.attempt().shared()) {", ") {"),
 
 	INNER_SECTION_RELEASES_THE_LOCK("LeaseState", "seen.withHolders(seen.holders() + 1)", "seen");
 

@@ -17,9 +17,9 @@ import org.lockspring.core.internal.queue.Effect;
 import org.lockspring.core.internal.queue.Event;
 import org.lockspring.core.internal.queue.Hold;
 import org.lockspring.core.internal.queue.Holder;
-import org.lockspring.core.internal.queue.LockLine;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.LockScheduler;
+import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.core.internal.queue.Owners;
 import org.lockspring.core.internal.queue.Rules;
 import org.lockspring.core.internal.queue.SimulatedClock;
@@ -54,10 +54,10 @@ public final class SimulatedProcess implements LockScheduler {
 	public final Sections sections;
 
 	/** The latest line with a queue. The engine forgets a line that is idle. */
-	public LockLine line;
+	public LockStateMachine line;
 
 	/** The line of each reader that was granted the lock. */
-	private final Map<Holder, LockLine> readers = new HashMap<>();
+	private final Map<Holder, LockStateMachine> readers = new HashMap<>();
 
 	private final Map<String, SimulatedCaller> callers = new HashMap<>();
 
@@ -88,8 +88,8 @@ public final class SimulatedProcess implements LockScheduler {
 		this.backend = new SimulatedBackend(simulation, this);
 		Rules rules = new Rules(simulation.conditions.handOver.forLines(), this::newOwner, Owners::holder,
 				simulation::random, this.backend.supportsTokenBatches());
-		this.line = new LockLine("unused", rules);
-		LockLines lines = new LockLines(new LockBackends(this.backend, this.backend), NAMES,
+		this.line = new LockStateMachine("unused", rules);
+		LockCoordinator lines = new LockCoordinator(new LockBackends(this.backend, this.backend), NAMES,
 				(lock) -> new WatchedLine(lock, rules, simulation, this), this, this);
 		this.sections = new Sections(new LockEngine(lines, this, SETTINGS, List.of(), (event) -> {
 		}, new Reporter()));
@@ -204,7 +204,7 @@ public final class SimulatedProcess implements LockScheduler {
 
 	// Events
 
-	public void handled(LockLine handler, Event event, List<Effect> effects) {
+	public void handled(LockStateMachine handler, Event event, List<Effect> effects) {
 		if (event instanceof Event.Join && handler.holder() != null) {
 			this.readers.put(handler.holder(), handler);
 		}
@@ -280,7 +280,7 @@ public final class SimulatedProcess implements LockScheduler {
 		return line(lease).remaining(lease, now());
 	}
 
-	private LockLine line(HeldLease lease) {
+	private LockStateMachine line(HeldLease lease) {
 		return this.readers.getOrDefault(lease, this.line);
 	}
 

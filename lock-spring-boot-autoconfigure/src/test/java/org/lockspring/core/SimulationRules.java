@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.queue.Effect;
 import org.lockspring.core.internal.queue.Lines;
-import org.lockspring.core.internal.queue.LockLine;
+import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.core.internal.queue.SimulatedStore;
 import org.lockspring.core.internal.section.SimulatedCaller;
 import org.lockspring.fencing.FencingToken;
@@ -138,7 +138,7 @@ public final class SimulationRules {
 
 	// One caller at a time holds the lock, and the store knows it
 
-	void checkEffect(SimulatedProcess process, LockLine line, Effect effect) {
+	void checkEffect(SimulatedProcess process, LockStateMachine line, Effect effect) {
 		if (effect instanceof Effect.Grant grant) {
 			Hold hold = new Hold(process.caller(grant.caller()), (HeldLease) line.holder(),
 					SimulatedStore.stored(grant.entry()));

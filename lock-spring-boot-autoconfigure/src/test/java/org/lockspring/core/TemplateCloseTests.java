@@ -22,9 +22,9 @@ import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.internal.lease.LockEngine;
 import org.lockspring.core.internal.queue.Effect;
 import org.lockspring.core.internal.queue.Event;
-import org.lockspring.core.internal.queue.LockLine;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.LockScheduler;
+import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.core.internal.queue.Owners;
 import org.lockspring.core.internal.queue.Rules;
 import org.lockspring.core.internal.queue.SystemScheduler;
@@ -116,9 +116,9 @@ class TemplateCloseTests {
 		LockSettings settings = LongTtl.settings("app");
 		Rules rules = new Rules(settings.handOver().forLines(), () -> "reader", Owners::holder, () -> 0.5, false);
 		LockScheduler scheduler = new SystemScheduler();
-		AtomicReference<LockLines> lines = new AtomicReference<>();
-		lines.set(new LockLines(new LockBackends(this.store, this.store), new StoredNames("app"),
-				(name) -> new LockLine(name, rules) {
+		AtomicReference<LockCoordinator> lines = new AtomicReference<>();
+		lines.set(new LockCoordinator(new LockBackends(this.store, this.store), new StoredNames("app"),
+				(name) -> new LockStateMachine(name, rules) {
 					@Override
 					public List<Effect> on(Event event, long now) {
 						List<Effect> effects = super.on(event, now);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.annotation.internal.call.CallSource;
 import org.lockspring.annotation.internal.method.LockedMethod;
-import org.lockspring.annotation.internal.method.Rest;
+import org.lockspring.annotation.internal.method.RemainingInvocation;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -55,7 +55,7 @@ final class DeliveredOnce implements CallSource.Once {
 	}
 
 	@Override
-	public @Nullable Object run(Rest rest) throws Throwable {
+	public @Nullable Object run(RemainingInvocation rest) throws Throwable {
 		this.call.starting();
 		ManualSettlements.Attempt running = this.settlements.begin();
 		this.attempt = null;

@@ -15,7 +15,7 @@ public interface OpenClaim extends Runnable {
 	 * rolling the claim back
 	 * @throws org.lockspring.LockUnavailableException if neither confirms the claim
 	 */
-	Testimony ask(BooleanSupplier confirmed);
+	ClaimStatus ask(BooleanSupplier confirmed);
 
 	/**
 	 * Return whether the isolation level is above READ COMMITTED. Only for the thread of

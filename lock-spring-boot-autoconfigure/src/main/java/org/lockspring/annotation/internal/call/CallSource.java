@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.annotation.internal.method.LockedMethod;
-import org.lockspring.annotation.internal.method.Rest;
+import org.lockspring.annotation.internal.method.RemainingInvocation;
 
 /**
  * A framework that calls locked methods, and repeats the calls that fail. It follows them
@@ -34,7 +34,7 @@ public interface CallSource {
 	interface Once {
 
 		/** Run the method, in the transaction of its completion record. */
-		@Nullable Object run(Rest rest) throws Throwable;
+		@Nullable Object run(RemainingInvocation rest) throws Throwable;
 
 		/** Return whether the run commits without a completion record. */
 		boolean isForgotten();

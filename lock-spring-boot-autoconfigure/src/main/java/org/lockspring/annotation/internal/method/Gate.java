@@ -27,7 +27,8 @@ public interface Gate {
 	 * Run the rest of a call, or refuse it.
 	 * @param future whether the work ends with the future that the method returns
 	 */
-	@Nullable Object pass(LockOperations operations, LockKeyExpression.Root call, boolean future, Rest rest) throws Throwable;
+	@Nullable Object pass(LockOperations operations, LockKeyExpression.Root call, boolean future, RemainingInvocation rest)
+			throws Throwable;
 
 	/** Obtain its beans now, so that no call has to create them. */
 	void obtainBeans();

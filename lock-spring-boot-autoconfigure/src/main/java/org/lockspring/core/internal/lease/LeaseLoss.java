@@ -19,7 +19,7 @@ import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LockLostEvent;
 import org.lockspring.core.OnLoss;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 
@@ -107,7 +107,7 @@ final class LeaseLoss {
 	}
 
 	void renewed(@Nullable Throwable failure) {
-		this.renewal = (failure != null) ? ". Its last renewal has failed: " + LockLines.cause(failure) : "";
+		this.renewal = (failure != null) ? ". Its last renewal has failed: " + LockCoordinator.cause(failure) : "";
 	}
 
 	void countUnlocks(int change) {

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockLostEvent;
 import org.lockspring.core.LockSettings;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.LockScheduler;
 import org.lockspring.internal.report.Reporter;
 
@@ -17,11 +17,11 @@ import org.lockspring.internal.report.Reporter;
  * @param participants take part in the life of each lease, in this order
  * @param losses notified of every lease that is lost
  */
-public record LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings,
+public record LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSettings settings,
 		List<LeaseParticipant> participants, Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages,
 		LossLog lossLog) {
 
-	public LockEngine(LockLines lines, LockScheduler scheduler, LockSettings settings,
+	public LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSettings settings,
 			List<LeaseParticipant> participants, Consumer<LockLostEvent> losses, Reporter reporter) {
 		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler),
 				new LossLog(scheduler::now));

@@ -6,7 +6,7 @@ import org.lockspring.LockMode;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.fencing.FencingTokenRegressionException;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -33,7 +33,7 @@ public record LostCounterRepair(LockBackends backends) implements LeaseParticipa
 		}
 		LockBackend store = this.backends.require(LockMode.CORRECTNESS);
 		try {
-			LockLines.join(store.raiseToken(regression.getResource(), regression.getNewest().value()));
+			LockCoordinator.join(store.raiseToken(regression.getResource(), regression.getNewest().value()));
 		}
 		catch (RuntimeException ex) {
 			regression.addSuppressed(ex);

@@ -10,7 +10,7 @@ import org.lockspring.backend.LockBackend;
 
 /**
  * What the store's latest answers tell the callers that wait for one lock. Part of a
- * {@link LockLine}.
+ * {@link LockStateMachine}.
  */
 final class Answers {
 

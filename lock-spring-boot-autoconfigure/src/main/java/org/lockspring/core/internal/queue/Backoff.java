@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The pauses between the requests of one process for a busy lock. They grow while one
  * holder keeps it. Without signals, they shrink whenever another holder has come first,
  * until the process cannot miss the pause after a {@linkplain Streaks streak}. Part of a
- * {@link LockLine}.
+ * {@link LockStateMachine}.
  */
 final class Backoff {
 

@@ -14,7 +14,7 @@ import org.lockspring.LockRequest;
 
 /**
  * The callers that wait for one lock, in the order in which they will get it. Part of a
- * {@link LockLine}.
+ * {@link LockStateMachine}.
  */
 final class Callers {
 

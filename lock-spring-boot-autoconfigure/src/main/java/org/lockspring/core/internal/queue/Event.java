@@ -9,7 +9,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 
-/** What has happened to a {@link LockLine}. */
+/** What has happened to a {@link LockStateMachine}. */
 public sealed interface Event {
 
 	/** A caller wants the lock. */
@@ -27,7 +27,7 @@ public sealed interface Event {
 	}
 
 	/** The holder's lease ends while its work goes on, so its entry has to stay. */
-	record Forsake(Holder caller) implements Event {
+	record LeaveWithoutRelease(Holder caller) implements Event {
 	}
 
 	/** The holder is alive, and may want another ttl and minHold. */

@@ -8,10 +8,10 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
 
 /**
- * One reader's part of a {@link Share}, and the key of that reader's {@link LockLine}.
- * The store's entry is released with the last part.
+ * One reader's part of a {@link Share}, and the key of that reader's
+ * {@link LockStateMachine}. The store's entry is released with the last part.
  */
-record ReaderEntry(LockLines lines, Share share, Caller reader) implements LockEntry {
+record ReaderEntry(LockCoordinator lines, Share share, Caller reader) implements LockEntry {
 
 	@Override
 	public @Nullable FencingToken fencingToken() {

@@ -11,7 +11,7 @@ import org.lockspring.core.internal.queue.Effect.Renew;
 
 /**
  * The entries of one lock that have to be deleted, at once or after their minHold. Part
- * of a {@link LockLine}.
+ * of a {@link LockStateMachine}.
  */
 final class Releases {
 

@@ -9,7 +9,7 @@ import org.lockspring.backend.LockEntry;
 /**
  * Keeps new readers of all processes out while one writer waits for the present ones. It
  * is short, so that a crashed writer hardly blocks them, and is repeated after each
- * answer "busy". Part of a {@link LockLine}.
+ * answer "busy". Part of a {@link LockStateMachine}.
  */
 final class Reservation {
 

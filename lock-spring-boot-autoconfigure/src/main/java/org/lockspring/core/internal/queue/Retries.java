@@ -12,7 +12,7 @@ import org.lockspring.backend.LockBackend.Subscription;
 
 /**
  * When a process that waits for a lock asks the store again: after a pause, or after the
- * signal of a release. Part of a {@link LockLine}.
+ * signal of a release. Part of a {@link LockStateMachine}.
  */
 final class Retries {
 

@@ -12,7 +12,7 @@ import org.lockspring.backend.LockEntry;
  * readers join it within the limits of a hand-over. Later ones ask the store, where a
  * writer may be waiting.
  * <p>
- * Only the {@link LockLine} of the lock's name changes this object.
+ * Only the {@link LockStateMachine} of the lock's name changes this object.
  */
 public final class Share {
 

@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The shared entries of one lock that readers may still join. Part of a {@link LockLine}.
+ * The shared entries of one lock that readers may still join. Part of a
+ * {@link LockStateMachine}.
  */
 final class Shares {
 

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * free. A process that polls would miss those moments. After a second, the next request
  * therefore waits long enough for it.
  * <p>
- * The {@link LockLine} of a lock ends between two calls of one thread, so this class
- * keeps the streaks, for a fixed number of locks.
+ * The {@link LockStateMachine} of a lock ends between two calls of one thread, so this
+ * class keeps the streaks, for a fixed number of locks.
  */
 final class Streaks {
 

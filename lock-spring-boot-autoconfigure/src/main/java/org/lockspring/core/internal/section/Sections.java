@@ -23,7 +23,7 @@ import org.lockspring.core.internal.hook.LeaseGroup;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.lease.LeaseObservers;
 import org.lockspring.core.internal.lease.LockEngine;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.internal.report.AlreadyLogged;
 
 /**
@@ -161,7 +161,7 @@ public final class Sections {
 	public void prepare(LockRequest request) {
 		requireOpen(request);
 		if (!this.granting && CurrentLock.leases().isEmpty()) {
-			throw LockLines.shuttingDown(request);
+			throw LockCoordinator.shuttingDown(request);
 		}
 		this.shared.admit(request, this.engine.reporter());
 		this.engine.participants().forEach((participant) -> participant.acquiring(request));
@@ -279,7 +279,7 @@ public final class Sections {
 
 	private void requireOpen(LockRequest request) {
 		if (this.ended) {
-			throw LockLines.shuttingDown(request);
+			throw LockCoordinator.shuttingDown(request);
 		}
 	}
 

@@ -30,12 +30,12 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.internal.hook.EarlyRefresh;
 import org.lockspring.core.internal.hook.LeaseGroup;
 import org.lockspring.core.internal.lease.LeaseObservers;
-import org.lockspring.core.internal.queue.LockLine;
+import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.fencing.FencingToken;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew
- * or to lose, so these locks need no {@link LockLine}.
+ * or to lose, so these locks need no {@link LockStateMachine}.
  */
 public final class TransactionSections {
 

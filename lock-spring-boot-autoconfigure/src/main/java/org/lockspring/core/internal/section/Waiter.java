@@ -16,15 +16,15 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.lease.LockEngine;
-import org.lockspring.core.internal.queue.LockLine;
-import org.lockspring.core.internal.queue.LockLines;
+import org.lockspring.core.internal.queue.LockCoordinator;
+import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.fencing.FencingToken;
 
 /**
- * A caller in the queue of one {@link LockLine}, until its one answer: a
+ * A caller in the queue of one {@link LockStateMachine}, until its one answer: a
  * {@link HeldLease} or a refusal.
  */
-public final class Waiter implements LockLines.Waiting {
+public final class Waiter implements LockCoordinator.Waiting {
 
 	private final LockEngine engine;
 
@@ -130,7 +130,7 @@ public final class Waiter implements LockLines.Waiting {
 		boolean cutShort = failure == null && this.engine.lines().isClosed()
 				&& this.engine.scheduler().now() < this.deadline;
 		this.refusal.compareAndSet(null,
-				new Refusal(cutShort ? LockLines.shuttingDown(this.request) : failure, holder));
+				new Refusal(cutShort ? LockCoordinator.shuttingDown(this.request) : failure, holder));
 		if (this.state.compareAndSet(State.WAITING, State.REFUSED)) {
 			this.listener.accept(this);
 		}
@@ -185,7 +185,7 @@ public final class Waiter implements LockLines.Waiting {
 		LockHolder holder = refused().holder();
 		return new LockNotAcquiredException(
 				"Lock %s was not obtained within %d ms: held %s%s".formatted(this.request.description(),
-						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockLines.by(holder),
+						Objects.requireNonNull(this.request.waitTime()).toMillis(), LockCoordinator.by(holder),
 						BusyAdvice.of(this.request, kept)),
 				this.request.key(), holder, this.request.busyMessage());
 	}

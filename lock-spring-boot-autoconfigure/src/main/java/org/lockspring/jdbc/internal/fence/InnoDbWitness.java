@@ -9,7 +9,7 @@ import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.fence.InnoDbInspection.Activity;
 import org.lockspring.jdbc.internal.fence.InnoDbInspection.Owner;
 import org.lockspring.jdbc.internal.fence.InnoDbInspection.Row;
-import org.lockspring.transaction.internal.Testimony;
+import org.lockspring.transaction.internal.ClaimStatus;
 
 /**
  * One part of {@link WitnessRows}. InnoDB keeps its lock throughout a rollback, which can
@@ -26,7 +26,7 @@ record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, l
 	private static final Duration PAUSE = Duration.ofMillis(100);
 
 	@Override
-	public Testimony ask(JdbcSession session, BooleanSupplier confirmed) {
+	public ClaimStatus ask(JdbcSession session, BooleanSupplier confirmed) {
 		ClaimDeadline deadline = ClaimDeadline.after(MAX_WAIT);
 		while (true) {
 			Owner owner = this.inspection.findOwner(session, this.connection);
@@ -39,7 +39,7 @@ record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, l
 			}
 			// The statement may be a deadlock's victim. Only a successor could profit
 			if (confirmed.getAsBoolean()) {
-				return Testimony.HELD;
+				return ClaimStatus.HELD;
 			}
 			if (deadline.hasPassed()) {
 				throw new LockUnavailableException(("Another transaction is open under the same lock, which the "
@@ -51,31 +51,31 @@ record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, l
 		}
 	}
 
-	private Testimony withLock(JdbcSession session, Activity activity, BooleanSupplier confirmed) {
+	private ClaimStatus withLock(JdbcSession session, Activity activity, BooleanSupplier confirmed) {
 		return switch (activity) {
-			case IDLE -> Testimony.HELD;
-			case KILLED -> Testimony.LOST;
-			case HIDDEN, BUSY -> confirmed.getAsBoolean() ? Testimony.HELD : Testimony.DOUBTFUL;
+			case IDLE -> ClaimStatus.HELD;
+			case KILLED -> ClaimStatus.LOST;
+			case HIDDEN, BUSY -> confirmed.getAsBoolean() ? ClaimStatus.HELD : ClaimStatus.DOUBTFUL;
 			// A user sees all its own sessions
 			case UNLISTED -> (!this.user.isEmpty() && this.user.equals(session.withConnection(DriverSessions::user)))
-					? Testimony.LOST : Testimony.NONE;
+					? ClaimStatus.LOST : ClaimStatus.NONE;
 		};
 	}
 
-	private Testimony withoutLock(JdbcSession session, Owner owner, Row row) {
+	private ClaimStatus withoutLock(JdbcSession session, Owner owner, Row row) {
 		boolean lasting = this.part == WitnessRows.LASTING;
 		if (row == Row.UNKNOWN || (row == Row.ABSENT && owner.mayBeElsewhere())) {
-			return Testimony.NONE;
+			return ClaimStatus.NONE;
 		}
 		// The borrower has locked the row or its gap now
 		this.rows.spoil();
 		if (lasting) {
-			return (row == Row.FREE || owner.activity() != Activity.UNLISTED) ? Testimony.LOST : Testimony.DOUBTFUL;
+			return (row == Row.FREE || owner.activity() != Activity.UNLISTED) ? ClaimStatus.LOST : ClaimStatus.DOUBTFUL;
 		}
 		// After a rollback to a savepoint, the owner's next claim may wait for that gap
 		return (owner.activity() != Activity.KILLED
 				&& this.inspection.test(session, this.rows.parameters(WitnessRows.RENAMED)) == Row.LOCKED)
-						? Testimony.NONE : Testimony.DOUBTFUL;
+						? ClaimStatus.NONE : ClaimStatus.DOUBTFUL;
 	}
 
 }

@@ -10,10 +10,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TerminableClaim;
-import org.lockspring.transaction.internal.Testimony;
 
 import org.springframework.dao.DataAccessException;
 
@@ -34,7 +34,7 @@ record MarkedClaim(OpenClaim open, Witness witness, FenceClaim claim, MarkedTran
 	}
 
 	@Override
-	public Testimony ask(BooleanSupplier confirmed) {
+	public ClaimStatus ask(BooleanSupplier confirmed) {
 		return this.open.ask(confirmed);
 	}
 
@@ -64,7 +64,7 @@ record MarkedClaim(OpenClaim open, Witness witness, FenceClaim claim, MarkedTran
 	public boolean exemptFromOutside(BooleanSupplier confirmed) {
 		// The witness also shows that the connection leads to the claim's database
 		return !this.witness.equals(Witness.NONE) && this.transaction.exemptFromOutside(this.claim,
-				(outside) -> this.witness.ask(outside, confirmed) == Testimony.HELD);
+				(outside) -> this.witness.ask(outside, confirmed) == ClaimStatus.HELD);
 	}
 
 	@Override

@@ -16,7 +16,7 @@ import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.LostTransactions;
 import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.internal.FenceClaim;
-import org.lockspring.transaction.internal.Testimony;
+import org.lockspring.transaction.internal.ClaimStatus;
 
 import org.springframework.dao.DataAccessException;
 
@@ -110,16 +110,16 @@ final class PostgreSqlWitnesses {
 	private record Lock(long key, boolean lasting, String url, PostgreSqlWitnesses all) implements Witness {
 
 		@Override
-		public Testimony ask(JdbcSession session, BooleanSupplier confirmed) {
+		public ClaimStatus ask(JdbcSession session, BooleanSupplier confirmed) {
 			boolean sameUrl = this.url.equals(session.url());
 			// Another database may not allow the question
 			if (!sameUrl && !(this.all.begin(session) instanceof Locks)) {
-				return Testimony.NONE;
+				return ClaimStatus.NONE;
 			}
 			if (session.query(IS_FREE, Map.of("witness", this.key)).isEmpty()) {
-				return Testimony.HELD;
+				return ClaimStatus.HELD;
 			}
-			return !sameUrl ? Testimony.NONE : this.lasting ? Testimony.LOST : Testimony.DOUBTFUL;
+			return !sameUrl ? ClaimStatus.NONE : this.lasting ? ClaimStatus.LOST : ClaimStatus.DOUBTFUL;
 		}
 
 	}

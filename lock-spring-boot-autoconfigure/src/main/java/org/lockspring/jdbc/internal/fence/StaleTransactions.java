@@ -151,14 +151,14 @@ public final class StaleTransactions {
 			Consumer<FenceTable> ordinary = (used) -> used.claimInTransaction(claim, hasRead, !this.claimant.isValid());
 			Optional<MarkedTransaction> own = current(table.session());
 			own.flatMap((transaction) -> transaction.mark(claim, this.claimant))
-				.ifPresentOrElse((mark) -> succession(table, mark, own.orElseThrow()).claim(ordinary, timeout),
+				.ifPresentOrElse((mark) -> takeover(table, mark, own.orElseThrow()).claim(ordinary, timeout),
 						() -> ordinary.accept(table));
 		}
 
 		@Override
 		public void claimAndCommit(FenceTable table, FenceClaim claim, Duration timeout) {
 			Consumer<FenceTable> ordinary = (used) -> used.claim(claim, true);
-			outsideOfTransaction(table, claim).ifPresentOrElse((succession) -> succession.claim(ordinary, timeout),
+			outsideOfTransaction(table, claim).ifPresentOrElse((takeover) -> takeover.claim(ordinary, timeout),
 					() -> ordinary.accept(table));
 		}
 
@@ -170,22 +170,22 @@ public final class StaleTransactions {
 				if (!undecided.get()) {
 					return true;
 				}
-				undecided.set(outsideOfTransaction(table, claim).map(Succession::endOlder)
-					.filter(Succession.Search.UNDECIDED::equals)
+				undecided.set(outsideOfTransaction(table, claim).map(Takeover::endOlder)
+					.filter(Takeover.Search.UNDECIDED::equals)
 					.isPresent());
 				return table.isBlocked(claim);
 			};
 		}
 
 		/** A sender's token proves no lease, so any client could end a valid holder. */
-		private Optional<Succession> outsideOfTransaction(FenceTable table, FenceClaim claim) {
+		private Optional<Takeover> outsideOfTransaction(FenceTable table, FenceClaim claim) {
 			return statements(table.session())
 				.filter((statements) -> !claim.sent() && table.session().withConnection(Connection::getAutoCommit))
-				.map((statements) -> succession(table, Mark.blank(claim), null));
+				.map((statements) -> takeover(table, Mark.blank(claim), null));
 		}
 
-		private Succession succession(FenceTable table, Mark mark, @Nullable MarkedTransaction own) {
-			return new Succession(table, statements(table.session()).orElseThrow(), mark, this.claimant, own,
+		private Takeover takeover(FenceTable table, Mark mark, @Nullable MarkedTransaction own) {
+			return new Takeover(table, statements(table.session()).orElseThrow(), mark, this.claimant, own,
 					StaleTransactions.this.second, StaleTransactions.this.rights);
 		}
 

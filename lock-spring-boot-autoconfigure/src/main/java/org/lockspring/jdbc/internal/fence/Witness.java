@@ -3,7 +3,7 @@ package org.lockspring.jdbc.internal.fence;
 import java.util.function.BooleanSupplier;
 
 import org.lockspring.jdbc.internal.JdbcSession;
-import org.lockspring.transaction.internal.Testimony;
+import org.lockspring.transaction.internal.ClaimStatus;
 
 /**
  * A second lock that a claim takes, and that only its transaction can have. A borrower
@@ -13,12 +13,12 @@ import org.lockspring.transaction.internal.Testimony;
 @FunctionalInterface
 public interface Witness {
 
-	Witness NONE = (session, confirmed) -> Testimony.NONE;
+	Witness NONE = (session, confirmed) -> ClaimStatus.NONE;
 
 	/**
 	 * As {@link org.lockspring.transaction.internal.OpenClaim#ask}, in the transaction of
 	 * a session. Any thread may call this.
 	 */
-	Testimony ask(JdbcSession session, BooleanSupplier confirmed);
+	ClaimStatus ask(JdbcSession session, BooleanSupplier confirmed);
 
 }

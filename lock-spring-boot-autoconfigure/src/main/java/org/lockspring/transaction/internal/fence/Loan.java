@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.Timeouts;
+import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.OpenClaim;
-import org.lockspring.transaction.internal.Testimony;
 
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
@@ -22,7 +22,7 @@ import org.lockspring.transaction.internal.Testimony;
  * transaction of the same thread, or {@linkplain SharedClaim#pin pinned}. If a successor
  * may end the owner's transaction, that takes a {@link TerminableLoan}.
  * <p>
- * Only if the {@link Testimony} does not decide, the borrower repeats the claim on the
+ * Only if the {@link ClaimStatus} does not decide, the borrower repeats the claim on the
  * owner's connection, which the application may be using.
  */
 class Loan {
@@ -93,10 +93,10 @@ class Loan {
 		return this.pinnedUntil != null;
 	}
 
-	final Testimony ask() {
+	final ClaimStatus ask() {
 		// One transaction cannot test its own locks
 		return (this.separate && this.lender.repetition() instanceof OpenClaim open)
-				? open.ask(this.lender.lease()::isConfirmed) : Testimony.NONE;
+				? open.ask(this.lender.lease()::isConfirmed) : ClaimStatus.NONE;
 	}
 
 	/**
@@ -108,8 +108,8 @@ class Loan {
 	 * @throws LockUnavailableException if the owner keeps its connection busy for too
 	 * long: it may be waiting for the borrower
 	 */
-	final boolean verify(Testimony testimony, Runnable repetition, BooleanSupplier confirmed) {
-		boolean held = switch (testimony) {
+	final boolean verify(ClaimStatus status, Runnable repetition, BooleanSupplier confirmed) {
+		boolean held = switch (status) {
 			case HELD -> true;
 			case LOST -> false;
 			case DOUBTFUL -> repeat(repetition, () -> false);

@@ -3,8 +3,8 @@ package org.lockspring.transaction.internal.fence;
 import java.util.concurrent.Executor;
 
 import org.lockspring.core.ManagedLease;
+import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.TerminableClaim;
-import org.lockspring.transaction.internal.Testimony;
 import org.lockspring.transaction.internal.TransactionCallbacks;
 
 /**
@@ -40,11 +40,11 @@ final class TerminableLoan extends Loan {
 		if (!pin()) {
 			return giveUp(false);
 		}
-		Testimony testimony = ask();
-		boolean seen = passed && (testimony == Testimony.HELD || this.claim.isInSameDatabase());
+		ClaimStatus status = ask();
+		boolean seen = passed && (status == ClaimStatus.HELD || this.claim.isInSameDatabase());
 		// The mark ends with the commit, but the callbacks can still write after it
 		boolean seenThroughout = seen && !TransactionCallbacks.hasApplicationCallbacks();
-		if (testimony == Testimony.HELD) {
+		if (status == ClaimStatus.HELD) {
 			if (seenThroughout || this.claim.exemptFromOutside(() -> true)) {
 				return true;
 			}
@@ -53,10 +53,8 @@ final class TerminableLoan extends Loan {
 				return true;
 			}
 		}
-		return verify((testimony == Testimony.HELD) ? Testimony.NONE : testimony,
-				() -> this.claim.repeat(seenThroughout),
-				() -> seen && lease.isConfirmed() && this.claim.hasNoSuccessor())
-				|| giveUp(testimony == Testimony.LOST);
+		return verify((status == ClaimStatus.HELD) ? ClaimStatus.NONE : status, () -> this.claim.repeat(seenThroughout),
+				() -> seen && lease.isConfirmed() && this.claim.hasNoSuccessor()) || giveUp(status == ClaimStatus.LOST);
 	}
 
 	private boolean giveUp(boolean lost) {
@@ -74,7 +72,7 @@ final class TerminableLoan extends Loan {
 	boolean coversTrailingWrites() {
 		try {
 			return pin() && (this.claim.exemptFromOutside(lender().lease()::isConfirmed)
-					|| verify(Testimony.NONE, () -> this.claim.repeat(false), () -> false));
+					|| verify(ClaimStatus.NONE, () -> this.claim.repeat(false), () -> false));
 		}
 		finally {
 			unpin();

@@ -18,7 +18,7 @@ class HandOverTimeTests {
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
-	private final LockLine line = new LockLine("app:{k}",
+	private final LockStateMachine line = new LockStateMachine("app:{k}",
 			Lines.rules(new Limits(true, 1000, Duration.ofNanos(MAX_TIME))));
 
 	private final TestCaller first = new TestCaller("first");

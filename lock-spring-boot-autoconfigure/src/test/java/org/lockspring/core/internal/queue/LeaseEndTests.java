@@ -18,7 +18,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /** When a lease and its entry end, on a virtual clock. */
 class LeaseEndTests {
 
-	private final LockLine line = new LockLine("app:{k}", Lines.rules(Lines.LIMITS));
+	private final LockStateMachine line = new LockStateMachine("app:{k}", Lines.rules(Lines.LIMITS));
 
 	private final TestCaller caller = new TestCaller(new LockSettings("app").complete(LockRequest.of("k")
 		.withTtl(Duration.ofHours(1))

@@ -19,7 +19,7 @@ class SignalTests {
 	void processAsksAgainAtOnceAfterMinutesOfUptime(long minutes) {
 		long now = Duration.ofMinutes(minutes).toNanos();
 		Duration wait = Duration.ofMinutes(1);
-		LockLine line = new LockLine("app:{k}", Lines.rules(Lines.LIMITS));
+		LockStateMachine line = new LockStateMachine("app:{k}", Lines.rules(Lines.LIMITS));
 		Caller caller = new TestCaller(LockRequest.of("k").withTtl(wait).withWaitTime(wait), now + wait.toNanos());
 		Effect.Acquire request = (Effect.Acquire) line.on(new Event.Enter(caller), now).get(0);
 		line.on(new Event.Answered(request.attempt(), new Acquisition.Busy(null, null), null, now), now);

@@ -145,7 +145,7 @@ class StarvationTests {
 
 		final Rules rules;
 
-		LockLine line;
+		LockStateMachine line;
 
 		long tickAt = -1;
 
@@ -164,7 +164,7 @@ class StarvationTests {
 
 		List<Effect> on(Event event) {
 			if (this.line == null || this.line.isIdle()) {
-				this.line = new LockLine("app:{k}", this.rules);
+				this.line = new LockStateMachine("app:{k}", this.rules);
 			}
 			List<Effect> effects = this.line.on(event, this.world.now);
 			long next = this.line.next();

@@ -6,7 +6,7 @@ import org.lockspring.core.LockSimulation;
 import org.lockspring.core.SimulatedProcess;
 
 /** A real line that shows its events and effects to the rules and the history. */
-public final class WatchedLine extends LockLine {
+public final class WatchedLine extends LockStateMachine {
 
 	private final LockSimulation simulation;
 

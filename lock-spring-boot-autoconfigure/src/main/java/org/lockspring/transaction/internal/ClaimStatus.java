@@ -1,7 +1,7 @@
 package org.lockspring.transaction.internal;
 
 /** The database's answer to a borrower about the claim of another transaction. */
-public enum Testimony {
+public enum ClaimStatus {
 
 	/** The claim is in force. */
 	HELD,

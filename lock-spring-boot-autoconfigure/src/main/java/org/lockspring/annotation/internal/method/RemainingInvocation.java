@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The rest of a call: the advice that follows, and the method. */
 @FunctionalInterface
-public interface Rest {
+public interface RemainingInvocation {
 
 	@Nullable Object proceed() throws Throwable;
 

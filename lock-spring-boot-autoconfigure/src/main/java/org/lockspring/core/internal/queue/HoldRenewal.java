@@ -9,10 +9,10 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.internal.queue.Effect.Renew;
 
 /**
- * The {@link Hold} of one lock, and its renewal. Part of a {@link LockLine}, whose
- * holders use it one after the other.
+ * The {@link Hold} of one lock, and its renewal. Part of a {@link LockStateMachine},
+ * whose holders use it one after the other.
  */
-final class Tenure {
+final class HoldRenewal {
 
 	private static final long NEVER = Long.MAX_VALUE;
 

@@ -26,19 +26,19 @@ import org.lockspring.fencing.FencingToken;
  * has to happen.
  * <p>
  * This is a state machine without a thread, a clock, or a store. {@link #on} takes an
- * event and the time, and returns the effects that {@code LockLines} carries out. The
- * diagram in {@code docs/internals/architecture.md} shows the {@linkplain State states}.
- * All times are nanoseconds of one monotonic clock that starts near zero.
+ * event and the time, and returns the effects that {@code LockCoordinator} carries out.
+ * The diagram in {@code docs/internals/architecture.md} shows the {@linkplain State
+ * states}. All times are nanoseconds of one monotonic clock that starts near zero.
  * <p>
  * This class decides the changes of state. Its parts keep the rest, and do not know it:
- * {@link Callers} the queue, {@link Tenure} the hold with its renewal, {@link Releases}
- * the pending releases, {@link Answers} why the callers wait, and {@link Retries} until
- * when.
+ * {@link Callers} the queue, {@link HoldRenewal} the hold with its renewal,
+ * {@link Releases} the pending releases, {@link Answers} why the callers wait, and
+ * {@link Retries} until when.
  * <p>
  * Readers wait in the same queue. Once they are admitted to a {@link Share}, each of them
  * holds, renews and leaves its lease in a line of its own, by the same rules.
  */
-public class LockLine {
+public class LockStateMachine {
 
 	private static final long NEVER = Long.MAX_VALUE;
 
@@ -54,7 +54,7 @@ public class LockLine {
 
 	private final Retries retries = new Retries();
 
-	private final Tenure tenure = new Tenure();
+	private final HoldRenewal holdRenewal = new HoldRenewal();
 
 	private final Releases releases = new Releases();
 
@@ -82,7 +82,7 @@ public class LockLine {
 
 	private List<Effect> effects = List.of();
 
-	public LockLine(String name, Rules rules) {
+	public LockStateMachine(String name, Rules rules) {
 		this.name = name;
 		this.rules = rules;
 		this.fairness = new Fairness(rules.limits());
@@ -123,12 +123,12 @@ public class LockLine {
 		else if (event instanceof Event.Leave leave) {
 			leave(leave.caller(), leave.used());
 		}
-		else if (event instanceof Event.Forsake forsake && forsake.caller().equals(holder())) {
-			this.tenure.end();
+		else if (event instanceof Event.LeaveWithoutRelease leave && leave.caller().equals(holder())) {
+			this.holdRenewal.end();
 			free();
 		}
 		else if (event instanceof Event.Extend extend) {
-			this.tenure.extend(extend, this.now, this.effects);
+			this.holdRenewal.extend(extend, this.now, this.effects);
 		}
 		else if (event instanceof Event.Answered answered && isAsked(answered.attempt())) {
 			answered(Objects.requireNonNull(this.asked), answered);
@@ -137,7 +137,7 @@ public class LockLine {
 			renewed(renewed.request(), renewed.sentAt(), renewed.found());
 		}
 		else if (event instanceof Event.Confirm confirm) {
-			this.tenure.confirm(confirm.caller(), this.now, this.effects);
+			this.holdRenewal.confirm(confirm.caller(), this.now, this.effects);
 		}
 		else if (event instanceof Event.Confirmed confirmed) {
 			endConfirmation(confirmed);
@@ -175,8 +175,8 @@ public class LockLine {
 		this.queue.refuseAll(failure, this.effects);
 		this.shares = null;
 		this.reservation = null;
-		Hold held = this.tenure.hold();
-		this.tenure.end();
+		Hold held = this.holdRenewal.hold();
+		this.holdRenewal.end();
 		if (held != null) {
 			this.effects.add(new Effect.Abandon(held.caller(), failure));
 			release(held.attempt(), held.entry());
@@ -196,12 +196,12 @@ public class LockLine {
 	 * Otherwise, the answer to a renewal could make it valid again.
 	 */
 	public long remaining(Holder caller, long now) {
-		Hold held = this.tenure.holdOf(caller);
+		Hold held = this.holdRenewal.holdOf(caller);
 		return (held != null) ? Math.max(0, held.remaining(now)) : 0;
 	}
 
 	public @Nullable Holder holder() {
-		Hold held = this.tenure.hold();
+		Hold held = this.holdRenewal.hold();
 		return (held != null) ? held.caller() : null;
 	}
 
@@ -209,17 +209,17 @@ public class LockLine {
 	 * Return the current hold; {@code null} if no caller of this process holds the lock.
 	 */
 	public @Nullable Hold hold() {
-		return this.tenure.hold();
+		return this.holdRenewal.hold();
 	}
 
 	/** Return when the minHold of the current hold has elapsed. */
 	public long minHoldEnd() {
-		return this.tenure.minHoldEnd();
+		return this.holdRenewal.minHoldEnd();
 	}
 
 	/** Return how often the current hold was renewed. */
 	public int confirmed() {
-		return this.tenure.confirmed();
+		return this.holdRenewal.confirmed();
 	}
 
 	/** Return the callers that wait, in the order in which they will get the lock. */
@@ -254,7 +254,7 @@ public class LockLine {
 	 * before {@link #next()} let many leases be renewed together.
 	 */
 	public long renewFrom() {
-		return this.tenure.renewFrom();
+		return this.holdRenewal.renewFrom();
 	}
 
 	// Asking the store
@@ -444,11 +444,11 @@ public class LockLine {
 		this.state = State.HELD;
 		this.answers.granted();
 		this.retries.granted();
-		this.tenure.begin(caller, held, (batch != null) ? batch.rest() : null, sentAt);
+		this.holdRenewal.begin(caller, held, (batch != null) ? batch.rest() : null, sentAt);
 	}
 
 	private void leave(Holder caller, boolean used) {
-		Hold held = this.tenure.holdOf(caller);
+		Hold held = this.holdRenewal.holdOf(caller);
 		if (held == null) {
 			// The thread that noticed the loss may not have reported it yet
 			this.effects.add(new Effect.Lose(caller, Ownership.HELD));
@@ -458,15 +458,15 @@ public class LockLine {
 			lose(held, Ownership.HELD);
 			return;
 		}
-		long keepUntil = used ? this.tenure.minHoldEnd() : 0;
+		long keepUntil = used ? this.holdRenewal.minHoldEnd() : 0;
 		if (keepUntil > this.now) {
-			this.tenure.end();
+			this.holdRenewal.end();
 			this.releases.keep(held, keepUntil, this.now, this.effects);
 			free();
 		}
-		else if (this.tenure.isRenewing() || !handOver(held)) {
+		else if (this.holdRenewal.isRenewing() || !handOver(held)) {
 			// A renewal that is under way could change the ttl of the next holder
-			this.tenure.end();
+			this.holdRenewal.end();
 			release(held.attempt(), held.entry());
 			free();
 			if (!held.attempt().shared()) {
@@ -490,14 +490,14 @@ public class LockLine {
 		if (first == null || !held.entry().isTransferable() || !this.fairness.allowsHandOver(this.now)) {
 			return false;
 		}
-		TokenBatch batch = held.caller().trustsEntry() ? this.tenure.unused() : null;
+		TokenBatch batch = held.caller().trustsEntry() ? this.holdRenewal.unused() : null;
 		if (batch != null && batch.serves(first.request(), first.since(), this.now)) {
 			hold(held.attempt(), held.entry(), new FencingToken(batch.next(), this.rules.newIdentity()), batch,
 					this.now, batch.until() + Validity.of(batch.ttl()));
 		}
 		else if (held.attempt().mode() == LockMode.CORRECTNESS && first.request().mode() == LockMode.CORRECTNESS) {
 			ask(first, held);
-			this.tenure.end();
+			this.holdRenewal.end();
 		}
 		else if (Validity.suits(first, held.attempt(), held.entry(), held.end(), this.now)) {
 			hold(held.attempt(), held.entry(), held.entry().fencingToken(), null, held.end() - Validity.of(held.ttl()),
@@ -511,7 +511,7 @@ public class LockLine {
 	}
 
 	private void lose(Hold held, Ownership found) {
-		this.tenure.end();
+		this.holdRenewal.end();
 		this.effects.add(new Effect.Lose(held.caller(), found));
 		// Other readers may be using the same entry, and the last one releases it
 		if (found == Ownership.HELD || held.attempt().shared()) {
@@ -521,7 +521,7 @@ public class LockLine {
 	}
 
 	private void renewed(Renew request, long sentAt, @Nullable Ownership found) {
-		Hold held = this.tenure.hold();
+		Hold held = this.holdRenewal.hold();
 		if (held == null || !held.attempt().equals(request.attempt())) {
 			this.releases.prolongAgain(request, this.now, this.effects);
 		}
@@ -529,13 +529,13 @@ public class LockLine {
 			lose(held, found);
 		}
 		else {
-			this.tenure.renewed(request, sentAt, found != null, this.now, this.effects);
+			this.holdRenewal.renewed(request, sentAt, found != null, this.now, this.effects);
 		}
 	}
 
 	private void endConfirmation(Event.Confirmed result) {
-		if (this.tenure.holdOf(result.request().caller()) != null) {
-			this.tenure.endConfirmation(result, this.now, this.effects);
+		if (this.holdRenewal.holdOf(result.request().caller()) != null) {
+			this.holdRenewal.endConfirmation(result, this.now, this.effects);
 		}
 		else {
 			this.releases.prolongAgain(result.request(), this.now, this.effects);
@@ -546,7 +546,7 @@ public class LockLine {
 
 	/** Return whether a later holder has continued an entry, or is about to. */
 	private boolean isInUse(LockEntry entry) {
-		Hold held = (this.asked != null) ? this.asked.replaced() : this.tenure.hold();
+		Hold held = (this.asked != null) ? this.asked.replaced() : this.holdRenewal.hold();
 		return (held != null && held.entry().equals(entry)) || this.releases.keeps(entry);
 	}
 
@@ -568,12 +568,12 @@ public class LockLine {
 	// Time
 
 	private void advance(boolean tick) {
-		Hold held = this.tenure.hold();
+		Hold held = this.holdRenewal.hold();
 		if (held != null && held.remaining(this.now) <= 0) {
 			lose(held, Ownership.HELD);
 		}
 		else if (tick) {
-			this.tenure.renewIfDue(this.now, this.effects);
+			this.holdRenewal.renewIfDue(this.now, this.effects);
 		}
 		if (this.shares != null) {
 			this.shares.admitReaders(this.queue, this.now, this.effects);
@@ -636,7 +636,7 @@ public class LockLine {
 
 	/** Return who holds the lock, in this process or in another one. */
 	public @Nullable LockHolder knownHolder(long now) {
-		Hold held = this.tenure.hold();
+		Hold held = this.holdRenewal.hold();
 		if (held != null) {
 			return this.rules.holder(held.attempt().owner(), Duration.ofNanos(Math.max(0, held.remaining(now))));
 		}
@@ -657,7 +657,7 @@ public class LockLine {
 
 	private long findNext() {
 		long deadline = this.answers.isKnown() ? this.queue.earliestDeadline() : NEVER;
-		long own = (this.state == State.WAITING) ? retryTime() : this.tenure.next(this.now);
+		long own = (this.state == State.WAITING) ? retryTime() : this.holdRenewal.next(this.now);
 		return Math.min(Math.min(deadline, own), this.releases.next());
 	}
 

@@ -18,7 +18,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 
 /** One claim that ends the {@link StaleTransactions} in its way. */
-final class Succession {
+final class Takeover {
 
 	/** Applications select these messages by the name of the public class. */
 	private static final Log logger = LogFactory.getLog("org.lockspring.jdbc.JdbcFencingGuard");
@@ -47,8 +47,8 @@ final class Succession {
 
 	private @Nullable RuntimeException failedSearch;
 
-	Succession(FenceTable table, MarkStatements statements, Mark mark, Claimant claimant,
-			@Nullable MarkedTransaction own, SecondConnections second, TerminationRights rights) {
+	Takeover(FenceTable table, MarkStatements statements, Mark mark, Claimant claimant, @Nullable MarkedTransaction own,
+			SecondConnections second, TerminationRights rights) {
 		this.table = table;
 		this.statements = statements;
 		this.second = second;
