@@ -85,8 +85,9 @@ class GapTests {
 	@ValueSource(booleans = { false, true })
 	void guardOrDeclarationEndsTheReport(boolean guard) {
 		(guard ? withSecondGuard(withSecondDatabase())
-				: withSecondDatabase()
-					.withPropertyValues("lock.intended.unprotected=other, Wallets#withoutTransaction"))
+				: withSecondDatabase().withPropertyValues(
+						"lock.intended.unguarded-transaction=other, Wallets#withoutTransaction",
+						"lock.intended.unused-token=Wallets#withoutTransaction"))
 			.run((context) -> {
 				context.getBean(Wallets.class).withoutTransaction(() -> inSecondDatabase(context, this::empty));
 				assertThat(secondBalance()).isZero();
@@ -128,7 +129,7 @@ class GapTests {
 	@Test
 	void uncheckedSenderIsRefusedUntilTheTableExists() {
 		failing("transaction").withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
-			.withPropertyValues("lock.fencing.jdbc.initialize-schema=never")
+			.withPropertyValues("lock.tables.initialize=never")
 			.run((context) -> {
 				Supplier<String> receive = () -> context.getBean(SenderLocks.class)
 					.execute(HEADER, "k", LockLease::key);

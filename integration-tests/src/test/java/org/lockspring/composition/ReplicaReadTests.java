@@ -87,7 +87,7 @@ class ReplicaReadTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "Wallets#withoutTransaction", "*.Wallets.reading" })
 	void intendedReadStaysOnTheReplica(String name) {
-		application(lazy(this.primary)).withPropertyValues("lock.intended.unprotected=" + name).run((context) -> {
+		application(lazy(this.primary)).withPropertyValues("lock.intended.replica-read=" + name).run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			wallets.add(1);
 			wallets.withoutTransaction(() -> assertThat(wallets.reading(wallets::balance)).isEqualTo(100));

@@ -90,7 +90,7 @@ class LookalikeTests {
 		assertThat(reports(pool.get(), "transaction")).singleElement()
 			.asString()
 			.contains("add '" + name + "' to lock.intended.unknown-server");
-		assertThat(reports(pool.get(), "jdbc", "lock.intended.unprotected=" + name)).isEmpty();
+		assertThat(reports(pool.get(), "jdbc", "lock.intended.unknown-server=" + name)).isEmpty();
 	}
 
 	private static List<String> reports(HikariDataSource pool, String backend, String... properties) {

@@ -91,7 +91,7 @@ class ReporterTests {
 	@Test
 	void beanOfTheApplicationDecidesAndFollowsTheDeclarations() {
 		this.failing.withBean(LockMistakes.class, () -> new LockMistakes(OnMistake.WARN))
-			.withPropertyValues("lock.intended.unprotected=*")
+			.withPropertyValues("lock.intended.replica-read=*")
 			.run((context) -> {
 				report(context, Risk.REPLICA_READ, "Orders#list");
 				report(context, Risk.CONSTANT_KEY, "Orders#ship");

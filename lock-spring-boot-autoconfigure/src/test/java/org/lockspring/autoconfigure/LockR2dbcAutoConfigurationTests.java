@@ -90,7 +90,7 @@ class LockR2dbcAutoConfigurationTests {
 			.withUserConfiguration(Application.class, SpecialTransactionManager.class)
 			.withPropertyValues("lock.on-mistake=fail");
 		failing.run((context) -> assertThat(context).getFailure().hasMessageContaining("'special' are not fenced"));
-		failing.withPropertyValues("lock.intended.unprotected=special")
+		failing.withPropertyValues("lock.intended.unfenced-reactive-manager=special")
 			.run((context) -> assertThat(ReportedMistakes.of(context)).isEmpty());
 	}
 

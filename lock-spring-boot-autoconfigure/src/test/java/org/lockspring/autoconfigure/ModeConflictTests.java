@@ -12,6 +12,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -113,7 +114,7 @@ class ModeConflictTests {
 
 	@Test
 	void intentionCanBeStated() {
-		this.runner.withPropertyValues("lock.intended.keys-in-both-modes=order:")
+		this.runner.withPropertyValues("lock.intended.key-in-two-stores=order:*")
 			.withBean(Orders.class)
 			.run((context) -> {
 				lock(context, "order:1", EFFICIENCY);

@@ -17,6 +17,7 @@ import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.leader.Instances.Journal;
+
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -156,7 +157,7 @@ class LeaderListenerTests {
 	void listenerWithoutAnyElectionIsReported(Class<?> listener) {
 		assertThatException().isThrownBy(() -> this.instances.start(listener))
 			.withStackTraceContaining("the application has no election");
-		this.instances.start("lock.leader.check-listeners=false", listener);
+		this.instances.start("lock.intended.listener-without-election=*", listener);
 	}
 
 	@Test

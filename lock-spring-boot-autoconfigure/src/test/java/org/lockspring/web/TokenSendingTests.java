@@ -146,7 +146,7 @@ class TokenSendingTests {
 	@Test
 	void hostsForOtherClientsCanBeIntended() {
 		this.context = ClientApplication.with("Ssl")
-			.run("--lock.fencing.http.hosts=localhost", "--lock.intended.properties=lock.fencing.http.hosts");
+			.run("--lock.fencing.http.hosts=localhost", "--lock.intended.tokens-not-sent=lock.fencing.http.hosts");
 		assertThat(mistakes()).isEmpty();
 	}
 

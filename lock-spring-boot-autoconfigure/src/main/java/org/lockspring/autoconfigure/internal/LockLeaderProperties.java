@@ -17,14 +17,12 @@ import org.springframework.util.StringUtils;
  * @param excluded Names of the elections that this instance stays out of.
  * @param firstElectionTimeout How long calls wait for an election's first result, counted
  * from its start, from 0s to 1h.
- * @param checkListeners Whether to report a leadership listener without an election at
- * startup.
  * @since 0.1.0
  */
 @ConfigurationProperties("lock.leader")
 public record LockLeaderProperties(@DefaultValue("auto") Participation participation,
-		@DefaultValue List<String> excluded, @DefaultValue("10s") Duration firstElectionTimeout,
-		@DefaultValue("true") boolean checkListeners) implements AopInfrastructureBean {
+		@DefaultValue List<String> excluded,
+		@DefaultValue("10s") Duration firstElectionTimeout) implements AopInfrastructureBean {
 
 	public LockLeaderProperties {
 		excluded = excluded.stream().filter(StringUtils::hasText).map(String::strip).toList();

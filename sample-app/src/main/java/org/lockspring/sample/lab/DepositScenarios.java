@@ -165,7 +165,7 @@ class DepositScenarios {
 		all.put("lock.correctness.backend", store);
 		all.put("lock.efficiency.backend", store.equals("transaction") ? "jdbc" : store);
 		// The instances have a deposit for each mode, and an experiment uses one of them
-		all.put("lock.intended.keys-in-both-modes", "account:");
+		all.put("lock.intended.key-in-two-stores", "account:*");
 		// The database compares only tokens of the same store, so each has its account
 		try (Savings savings = Savings.open(this.jdbc, "savings-" + store);
 				RunningInstance first = this.instances.start(run, FIRST, all);

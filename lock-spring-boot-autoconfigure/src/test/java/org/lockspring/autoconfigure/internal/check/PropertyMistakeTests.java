@@ -120,7 +120,7 @@ class PropertyMistakeTests {
 			"lock.backend=consul", "lock.redis.host=a", "lock.key=k", "lock.jobs.enabled=true", "lock.name=x",
 			"lock=on", "lock[0]=a", "clock.ttl=5s", "app.lock.ttl=5s", "lock.waitTime=5s", "lock.wait_time=5s",
 			"lock.redis=", "lock.fencing.http.hosts[0]=a", "lock.fencing.jdbc.enabled=false", "lock.jpa.refresh=false",
-			"lock.once.initialize-schema=never", "lock.intended.properties[0]=x", "LOCK_TEST_SERVERS=/srv",
+			"lock.tables.initialize=never", "lock.intended.unknown-property[0]=x", "LOCK_TEST_SERVERS=/srv",
 			"LOCK_FILE=/run/a", "LOCK_TTY=tty1", "LOCK_TIMEOUT=5", "LOCK_USER=me", "LOCK_ETCD_PORT=tcp://a:1",
 			"LOCK_ETCD_PASSWORD_FILE=/a", "LOCK_WAIT_TIME=5s", "LOCK_WAITTIME=5s", "LOCK_HAND_OVER_MAX_TIME=5ms",
 			"LOCK_FENCING_HTTP_HOSTS_0=a", "LOCK_FENCING_HTTP_HOSTS_0_=a" })
@@ -256,11 +256,11 @@ class PropertyMistakeTests {
 	@Test
 	void intentionCanBeStated() {
 		assertThat(reports("lock.backend=jdbc", "lock.namespace=${UNDEFINED_APP}", "lock.tll=5s",
-				"lock.intended.properties=lock.backend, lock.namespace,"))
+				"lock.intended.unknown-property=other, lock.backend,", "lock.intended.suspect-value=lock.namespace"))
 			.singleElement()
 			.asString()
 			.startsWith("lock.tll: ");
-		assertThat(reports("LOCK_MAX_HOLD=2h", "LOCK_INTENDED_PROPERTIES=LOCK_MAX_HOLD")).isEmpty();
+		assertThat(reports("LOCK_MAX_HOLD=2h", "LOCK_INTENDED_UNKNOWNPROPERTY=LOCK_MAX_HOLD")).isEmpty();
 	}
 
 	@Test
