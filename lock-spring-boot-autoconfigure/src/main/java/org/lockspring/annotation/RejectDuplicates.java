@@ -7,7 +7,6 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 import org.lockspring.annotation.internal.method.LockedMethodHints;
-import org.lockspring.internal.DeclaresGate;
 
 import org.springframework.aot.hint.annotation.Reflective;
 import org.springframework.core.annotation.AliasFor;
@@ -51,7 +50,6 @@ import org.springframework.core.annotation.AliasFor;
 @Reflective(LockedMethodHints.class)
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ ElementType.METHOD, ElementType.ANNOTATION_TYPE })
-@DeclaresGate
 public @interface RejectDuplicates {
 
 	/**

@@ -18,6 +18,7 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ManagedLease;
+import org.lockspring.core.internal.hook.SubmissionRequests;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -140,7 +141,7 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	/** Called by the library, not by tests. */
 	@Override
 	public void acquiring(LockRequest request) {
-		if (this.duplicates && request.name().equals("submission:" + request.caller())) {
+		if (this.duplicates && SubmissionRequests.contains(request)) {
 			// If it is busy already, the call is a duplicate anyway
 			var unused = occupy(request.key());
 		}

@@ -6,14 +6,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.core.LockOperations;
-import org.lockspring.internal.DeclaresGate;
 
 import org.springframework.core.annotation.MergedAnnotation;
 
 /**
  * Decides with locks of its own whether a call is let in to the other locks of its
- * method. An annotation with {@link DeclaresGate} asks for one.
+ * method. A method with {@link RejectDuplicates} has one.
  */
 public interface Gate {
 

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.internal.DeclaresGate;
+import org.lockspring.annotation.RejectDuplicates;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -72,7 +72,7 @@ public final class LockDeclarations {
 
 	static boolean isGate(MergedAnnotation<DistributedLock> declaration) {
 		MergedAnnotation<?> source = declaration.getMetaSource();
-		return source != null && source.getType().isAnnotationPresent(DeclaresGate.class);
+		return source != null && source.getType() == RejectDuplicates.class;
 	}
 
 	private static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass, boolean gates) {

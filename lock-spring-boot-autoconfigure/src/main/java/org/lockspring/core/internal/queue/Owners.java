@@ -3,7 +3,6 @@ package org.lockspring.core.internal.queue;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -12,9 +11,7 @@ import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
-import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.internal.GateRequests;
 import org.lockspring.internal.HostName;
 
 /**
@@ -30,8 +27,6 @@ public final class Owners implements Supplier<String> {
 
 	private static final Pattern OWNER = Pattern
 		.compile("(.+) since (\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ) \\S+");
-
-	private static final List<GateRequests> GATES = GateRequests.load();
 
 	private final String instance;
 
@@ -89,10 +84,6 @@ public final class Owners implements Supplier<String> {
 	/** Formatting the time takes longer than the rest, so it happens once a second. */
 	private record Second(long number, String text) {
 
-	}
-
-	public static boolean isOfGate(LockRequest request) {
-		return GATES.stream().anyMatch((gate) -> gate.contains(request));
 	}
 
 }

@@ -12,7 +12,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.ManagedLease;
 import org.lockspring.core.internal.hook.LeaderKeys;
-import org.lockspring.core.internal.queue.Owners;
+import org.lockspring.core.internal.hook.SubmissionRequests;
 
 /** Advises the caller of a busy lock. */
 final class BusyAdvice {
@@ -56,10 +56,10 @@ final class BusyAdvice {
 					+ ((held.size() > MAX_NAMED) ? " and " + (held.size() - MAX_NAMED) + " more" : ""));
 	}
 
-	/** No holder of another lock waits for a leader, a gate or a sender. */
+	/** No holder of another lock waits for a leader, a submission or a sender. */
 	private static boolean mayBeAwaited(LockLease lease) {
 		return lease.isValid() && !(lease instanceof SenderLease) && !LeaderKeys.contains(lease.key())
-				&& !(lease instanceof ManagedLease managed && Owners.isOfGate(managed.request()));
+				&& !(lease instanceof ManagedLease managed && SubmissionRequests.contains(managed.request()));
 	}
 
 	/** Return the leases that participants keep for the calling thread. */

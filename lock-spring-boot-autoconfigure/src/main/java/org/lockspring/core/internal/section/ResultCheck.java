@@ -3,8 +3,8 @@ package org.lockspring.core.internal.section;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockCallback;
+import org.lockspring.core.internal.hook.SubmissionRequests;
 import org.lockspring.core.internal.lease.TokenUse;
-import org.lockspring.core.internal.queue.Owners;
 import org.lockspring.internal.report.LazyResults;
 import org.lockspring.internal.report.Reporter;
 
@@ -18,8 +18,8 @@ public record ResultCheck(Reporter reporter) {
 			.checkValue(TokenUse.origin(request), result,
 					() -> (callback instanceof MethodCallback<?, ?> call)
 							? ResolvableType.forMethodReturnType(call.method(), call.type()) : ResolvableType.NONE)
-			// A gate protects no data
-			.filter((report) -> !Owners.isOfGate(request))
+			// The lock of a submission protects no data
+			.filter((report) -> !SubmissionRequests.contains(request))
 			.ifPresent((report) -> this.reporter.report(report.underLock(request.key())));
 		return result;
 	}
