@@ -63,7 +63,7 @@ abstract class DuplicatesContract {
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
-	private final Gate gate = new Gate();
+	private final Latch latch = new Latch();
 
 	private List<ConfigurableApplicationContext> instances;
 
@@ -80,7 +80,7 @@ abstract class DuplicatesContract {
 		return new SpringApplicationBuilder(application(), Locks.class, Refusals.class).web(type())
 			.initializers((context) -> {
 				context.getBeanFactory().registerSingleton("store", this.store);
-				context.getBeanFactory().registerSingleton("gate", this.gate);
+				context.getBeanFactory().registerSingleton("latch", this.latch);
 			})
 			.properties("spring.main.banner-mode=off", "server.address=127.0.0.1", "server.port=0",
 					"server.shutdown=immediate", "lock.on-mistake=fail", "logging.level.org.lockspring=DEBUG");
@@ -180,9 +180,9 @@ abstract class DuplicatesContract {
 	@Test
 	void duplicateIsRejectedWhileTheFirstRequestRunsButNotAfterTheWindow() {
 		CompletableFuture<Integer> first = CompletableFuture.supplyAsync(() -> status(0, post("/slow")));
-		await().until(this.gate.entered::isDone);
+		await().until(this.latch.entered::isDone);
 		assertThat(List.of(status(0, post("/slow")), status(1, post("/slow")))).containsOnly(409);
-		this.gate.open.complete("done");
+		this.latch.open.complete("done");
 		assertThat(first.join()).isEqualTo(200);
 		await().until(() -> status(1, post("/slow")) == 200);
 	}
@@ -265,7 +265,7 @@ abstract class DuplicatesContract {
 	}
 
 	/** Holds up the requests to one route. */
-	static class Gate {
+	static class Latch {
 
 		private final CompletableFuture<Boolean> entered = new CompletableFuture<>();
 

@@ -134,10 +134,10 @@ class MvcDuplicatesTests extends DuplicatesContract {
 	@RestController
 	static class Orders {
 
-		private final Gate gate;
+		private final Latch latch;
 
-		Orders(Gate gate) {
-			this.gate = gate;
+		Orders(Latch latch) {
+			this.latch = latch;
 		}
 
 		@PostMapping("/orders")
@@ -209,7 +209,7 @@ class MvcDuplicatesTests extends DuplicatesContract {
 		@PostMapping("/slow")
 		@RejectDuplicates(within = "10ms")
 		public String slow() {
-			return this.gate.pass().join();
+			return this.latch.pass().join();
 		}
 
 	}

@@ -31,7 +31,6 @@ import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebFilter;
 import org.springframework.web.server.WebSession;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
 @Tag("extended")
@@ -81,10 +80,10 @@ class ReactiveDuplicatesTests extends DuplicatesContract {
 	@RestController
 	static class Orders {
 
-		private final Gate gate;
+		private final Latch latch;
 
-		Orders(Gate gate) {
-			this.gate = gate;
+		Orders(Latch latch) {
+			this.latch = latch;
 		}
 
 		@PostMapping("/orders")
@@ -132,7 +131,7 @@ class ReactiveDuplicatesTests extends DuplicatesContract {
 		@PostMapping("/slow")
 		@RejectDuplicates(within = "10ms")
 		public Mono<String> slow() {
-			return Mono.fromFuture(this.gate::pass);
+			return Mono.fromFuture(this.latch::pass);
 		}
 
 		@PostMapping("/carts")

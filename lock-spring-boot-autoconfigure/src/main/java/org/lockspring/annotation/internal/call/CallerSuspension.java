@@ -80,7 +80,7 @@ public final class CallerSuspension {
 			return refuse(method, "lock.annotation.mode is aspectj, and a woven lock may lie inside the method's own "
 					+ "transaction", lockFirst);
 		}
-		if (method.gate() != null || method.leadership() != null || !method.senderLocks().isEmpty()) {
+		if (method.guard() != null || method.leadership() != null || !method.senderLocks().isEmpty()) {
 			return refuse(method,
 					"@LeaderOnly, @RequiresFencingToken or @RejectDuplicates on the same method would still join",
 					"Move that annotation to the caller");

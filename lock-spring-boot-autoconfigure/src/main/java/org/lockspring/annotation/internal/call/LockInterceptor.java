@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.annotation.internal.method.Gate;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.annotation.internal.method.LockedMethods;
 import org.lockspring.annotation.internal.method.PlannedLock;
+import org.lockspring.annotation.internal.method.SubmissionGuard;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
@@ -53,9 +53,9 @@ public final class LockInterceptor implements MethodInterceptor {
 	private final Supplier<SenderLocks> senders;
 
 	/** Create an interceptor, which obtains its templates at the first call. */
-	public LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, Gate.Planner gates,
+	public LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards,
 			CallSource source) {
-		this.methods = new LockedMethods(beanFactory, mode, gates);
+		this.methods = new LockedMethods(beanFactory, mode, guards);
 		this.beans = new LockBeans(beanFactory, source);
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
 		this.suspension = new CallerSuspension(beanFactory, mode);
@@ -112,8 +112,8 @@ public final class LockInterceptor implements MethodInterceptor {
 		if (!method.senderLocks().isEmpty()) {
 			var unused = locking.senders().get();
 		}
-		if (method.gate() != null) {
-			method.gate().obtainBeans();
+		if (method.guard() != null) {
+			method.guard().obtainBeans();
 		}
 	}
 
@@ -135,9 +135,9 @@ public final class LockInterceptor implements MethodInterceptor {
 		if (method.isReactive()) {
 			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, path));
 		}
-		Gate gate = method.gate();
-		if (gate != null) {
-			return gate.pass(this.beans.operations(), method.root(invocation),
+		SubmissionGuard guard = method.guard();
+		if (guard != null) {
+			return guard.pass(this.beans.operations(), method.root(invocation),
 					method.completion() == LockedMethod.Completion.FUTURE,
 					() -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
 		}

@@ -12,9 +12,9 @@ import org.lockspring.LockLease;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.OnBusy;
-import org.lockspring.annotation.internal.method.Gate;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.annotation.internal.method.PlannedLock;
+import org.lockspring.annotation.internal.method.SubmissionGuard;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.internal.section.ReactiveRetriedCall;
@@ -63,9 +63,9 @@ public record ReactiveLocking(ReactiveLockTemplate template, Supplier<ReactiveSe
 				Runnable check = method.watchToken(CurrentLock.lease());
 				return lock.get().doOnComplete(check);
 			}));
-		Gate gate = method.gate();
-		Flux<Object> call = (gate == null) ? locked
-				: gate.reactive().pass(this.template, method.root(invocation), locked);
+		SubmissionGuard guard = method.guard();
+		Flux<Object> call = (guard == null) ? locked
+				: guard.reactive().pass(this.template, method.root(invocation), locked);
 		return adapter.fromPublisher(adapter.isMultiValue() ? call : call.singleOrEmpty());
 	}
 

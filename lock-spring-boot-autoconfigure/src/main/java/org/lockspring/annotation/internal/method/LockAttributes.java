@@ -43,7 +43,7 @@ public final class LockAttributes {
 				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.reporter);
 		check.checkPlaceholders(declared);
 		String text = resolve(subject + " key", declared);
-		LockKeyExpression key = LockDeclarations.isGate(declaration)
+		LockKeyExpression key = LockDeclarations.isSubmissionGuard(declaration)
 				? LockKeyExpression.parseValue(text, subject, declaring, this.beanFactory)
 				: LockKeyExpression.parse(text, subject, declaring, this.reporter, this.beanFactory);
 		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);

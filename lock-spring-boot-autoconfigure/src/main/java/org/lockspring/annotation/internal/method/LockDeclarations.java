@@ -62,20 +62,20 @@ public final class LockDeclarations {
 	 * Find the annotations.
 	 * @param method the called method, of a class or an interface
 	 * @param targetClass the class that it is called on
-	 * @return the annotations of one place, and those of a gate, which hide no other
-	 * lock; empty if the method is not locked
+	 * @return the annotations of one place, and that of a submission guard, which hides
+	 * no other lock; empty if the method is not locked
 	 */
 	public static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass) {
 		return Stream.concat(find(method, targetClass, false).stream(), find(method, targetClass, true).stream())
 			.toList();
 	}
 
-	static boolean isGate(MergedAnnotation<DistributedLock> declaration) {
+	static boolean isSubmissionGuard(MergedAnnotation<DistributedLock> declaration) {
 		MergedAnnotation<?> source = declaration.getMetaSource();
 		return source != null && source.getType() == RejectDuplicates.class;
 	}
 
-	private static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass, boolean gates) {
+	private static List<MergedAnnotation<DistributedLock>> find(Method method, Class<?> targetClass, boolean guards) {
 		if (method.getDeclaringClass() == Object.class) {
 			return List.of();
 		}
@@ -84,10 +84,10 @@ public final class LockDeclarations {
 		// An annotated type covers its public methods
 		boolean covered = Modifier.isPublic(specific.getModifiers()) && !Modifier.isStatic(specific.getModifiers())
 				&& !ReflectionUtils.isObjectMethod(specific);
-		List<MergedAnnotation<DistributedLock>> found = on(specific, SearchStrategy.SUPERCLASS, gates);
-		found = (found.isEmpty() && covered) ? on(type, SearchStrategy.SUPERCLASS, gates) : found;
-		found = found.isEmpty() ? onInterfaceMethod(specific, type, gates) : found;
-		return (found.isEmpty() && covered) ? on(type, SearchStrategy.TYPE_HIERARCHY, gates) : found;
+		List<MergedAnnotation<DistributedLock>> found = on(specific, SearchStrategy.SUPERCLASS, guards);
+		found = (found.isEmpty() && covered) ? on(type, SearchStrategy.SUPERCLASS, guards) : found;
+		found = found.isEmpty() ? onInterfaceMethod(specific, type, guards) : found;
+		return (found.isEmpty() && covered) ? on(type, SearchStrategy.TYPE_HIERARCHY, guards) : found;
 	}
 
 	/**
@@ -121,24 +121,24 @@ public final class LockDeclarations {
 
 	/** An inherited method may implement an interface that its own class does not. */
 	private static List<MergedAnnotation<DistributedLock>> onInterfaceMethod(Method method, Class<?> type,
-			boolean gates) {
+			boolean guards) {
 		return ClassUtils.getAllInterfacesForClassAsSet(type)
 			.stream()
 			.flatMap((candidate) -> Arrays.stream(candidate.getMethods()))
 			.filter((declared) -> isImplementedBy(declared, method, type))
-			.map((declared) -> on(declared, SearchStrategy.TYPE_HIERARCHY, gates))
+			.map((declared) -> on(declared, SearchStrategy.TYPE_HIERARCHY, guards))
 			.filter((declarations) -> !declarations.isEmpty())
 			.findFirst()
 			.orElse(List.of());
 	}
 
 	private static List<MergedAnnotation<DistributedLock>> on(AnnotatedElement element, SearchStrategy strategy,
-			boolean gates) {
+			boolean guards) {
 		// The compiler copies annotations to bridge methods
 		List<MergedAnnotation<DistributedLock>> all = MergedAnnotations.from(element, strategy)
 			.stream(DistributedLock.class)
 			.filter((annotation) -> !(annotation.getSource() instanceof Method method && method.isBridge()))
-			.filter((annotation) -> isGate(annotation) == gates)
+			.filter((annotation) -> isSubmissionGuard(annotation) == guards)
 			.toList();
 		int nearest = all.stream().mapToInt(MergedAnnotation::getAggregateIndex).min().orElse(0);
 		return all.stream().filter((annotation) -> annotation.getAggregateIndex() == nearest).toList();

@@ -33,17 +33,17 @@ public final class LockedMethods {
 
 	private final LockAttributes attributes;
 
-	private final Gate.Planner gates;
+	private final SubmissionGuard.Planner guards;
 
 	private final Reporter reporter;
 
 	private final AdviceMode mode;
 
-	public LockedMethods(ConfigurableBeanFactory beanFactory, AdviceMode mode, Gate.Planner gates) {
+	public LockedMethods(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards) {
 		this.mode = mode;
 		this.beanFactory = beanFactory;
 		this.attributes = new LockAttributes(beanFactory);
-		this.gates = gates;
+		this.guards = guards;
 		this.reporter = Reporter.of(beanFactory);
 	}
 
@@ -77,17 +77,17 @@ public final class LockedMethods {
 
 	private LockedMethod prepare(Method specific, Class<?> type) {
 		List<MergedAnnotation<DistributedLock>> declarations = LockDeclarations.find(specific, type);
-		Gate gate = declarations.stream()
-			.filter(LockDeclarations::isGate)
+		SubmissionGuard guard = declarations.stream()
+			.filter(LockDeclarations::isSubmissionGuard)
 			.findFirst()
-			.map((declaration) -> this.gates.prepare(declaration, specific, type))
+			.map((declaration) -> this.guards.prepare(declaration, specific, type))
 			.orElse(null);
 		Map<Boolean, List<PlannedLock>> locks = declarations.stream()
-			.filter((declaration) -> !LockDeclarations.isGate(declaration))
+			.filter((declaration) -> !LockDeclarations.isSubmissionGuard(declaration))
 			.collect(Collectors.partitioningBy(LockedMethods::isHeldBySender,
 					Collectors.mapping((declaration) -> prepare(declaration, specific, type), Collectors.toList())));
 		LockedMethod locked = LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
-				locks.getOrDefault(true, List.of()), gate);
+				locks.getOrDefault(true, List.of()), guard);
 		// A woven lock is inside of the cache's proxy
 		if (locked.isLocked() && this.mode == AdviceMode.PROXY) {
 			LockCacheCheck.check(this.beanFactory, locked, this.reporter);

@@ -18,7 +18,7 @@ public final class LockSubmissionCheck {
 	}
 
 	public static void check(BeanFactory beanFactory, Stream<LockedMethod> methods) {
-		methods.filter((method) -> method.gate() != null && !method.isReactive()).forEach((method) -> {
+		methods.filter((method) -> method.guard() != null && !method.isReactive()).forEach((method) -> {
 			if (ClassUtils.isPresent("reactor.core.publisher.Flux", LockSubmissionCheck.class.getClassLoader())
 					&& ReactiveLocking.findsHeaders(beanFactory)) {
 				throw method.refuse("in Spring WebFlux, @RejectDuplicates finds the request only for a reactive method",

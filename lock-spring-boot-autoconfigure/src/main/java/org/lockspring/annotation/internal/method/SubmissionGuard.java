@@ -15,7 +15,7 @@ import org.springframework.core.annotation.MergedAnnotation;
  * Decides with locks of its own whether a call is let in to the other locks of its
  * method. A method with {@link RejectDuplicates} has one.
  */
-public interface Gate {
+public interface SubmissionGuard {
 
 	/** Return the request that stands for its locks in the checks at startup. */
 	LockRequest request();
@@ -33,13 +33,13 @@ public interface Gate {
 	/** Obtain its beans now, so that no call has to create them. */
 	void obtainBeans();
 
-	/** Return this gate for a reactive method. */
-	ReactiveGate reactive();
+	/** Return this guard for a reactive method. */
+	ReactiveSubmissionGuard reactive();
 
-	/** Prepares the gate of a method, once for all calls. */
+	/** Prepares the guard of a method, once for all calls. */
 	interface Planner {
 
-		Gate prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type);
+		SubmissionGuard prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type);
 
 	}
 
