@@ -111,7 +111,8 @@ abstract class DuplicatesContract {
 		assertThat(send(1, post("/orders", JSON, ORDER.replace("\"a\", \"b\"", "\"b\", \"a\""))).body())
 			.contains("This request has already been submitted.")
 			.doesNotContain("submission:");
-		assertThat(this.store.findAll("", 100)).hasSize(22)
+		// Each of the five requests with a bound body has a second lock
+		assertThat(this.store.findAll("", 100)).hasSize(11 + 5)
 			.extracting(StoredLock::name)
 			.allMatch((name) -> name.matches("application:\\{submission:[\\w.]+#\\w+:[0-9a-f]{64}}"));
 		assertThat(log.getAll().lines()).anyMatch((line) -> line.contains("submission:"))

@@ -7,7 +7,6 @@ import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -50,9 +49,6 @@ abstract class SubmissionContract {
 
 	SubmissionServers servers;
 
-	/** Closing it would end the event loops of the others. */
-	private SubmissionServers plain;
-
 	abstract WebApplicationType type();
 
 	abstract Class<?> application();
@@ -69,7 +65,9 @@ abstract class SubmissionContract {
 
 	@AfterAll
 	void stop() {
-		Stream.of(this.servers, this.plain).filter(Objects::nonNull).forEach(SubmissionServers::close);
+		if (this.servers != null) {
+			this.servers.close();
+		}
 	}
 
 	@BeforeEach
@@ -153,14 +151,11 @@ abstract class SubmissionContract {
 	}
 
 	@Test
-	void equalArgumentsInOtherBytesAreADuplicateUnlessThatIsSwitchedOff() {
+	void equalArgumentsInOtherBytesAreADuplicate() {
 		Click first = new Click("/entity").json("{\"text\": \"a\", \"count\": 1}");
 		Click second = new Click("/entity").json("{\"count\":1,\"text\":\"a\"}");
 		assertThat(this.servers.statuses(first, second)).containsExactly(200, 409);
 		assertThat(this.servers.store.findAll("", 10)).as("the duplicate keeps no lock").hasSize(2);
-		this.plain = new SubmissionServers(type(), application(), "lock.duplicates.compare-arguments=false");
-		assertThat(this.plain.statuses(first, first, second)).containsExactly(200, 409, 200);
-		assertThat(this.plain.store.findAll("", 10)).hasSize(2);
 	}
 
 	@Test

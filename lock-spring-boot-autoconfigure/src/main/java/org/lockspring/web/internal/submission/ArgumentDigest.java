@@ -31,8 +31,8 @@ import org.springframework.web.bind.support.SessionStatus;
 import org.springframework.web.util.UriComponentsBuilder;
 
 /**
- * Digests the arguments of a call by their fields, as storage format 4 does. They may
- * hold state of the server, so they stand for a request only if it cannot be seen.
+ * Digests the arguments of a call by their fields. They may hold state of the server, so
+ * they stand for a request only if it cannot be seen.
  */
 final class ArgumentDigest {
 
@@ -136,7 +136,7 @@ final class ArgumentDigest {
 	}
 
 	private Object wholeRequest() {
-		Map<String, String> headers = this.request.firstHeaders();
+		Map<String, String> headers = this.request.headers();
 		boolean hasBody = !headers.getOrDefault("content-length", "0").equals("0")
 				|| headers.containsKey("transfer-encoding");
 		// Different bodies would count as equal

@@ -10,5 +10,5 @@ import org.jspecify.annotations.Nullable;
  * or if the arguments are large or unreadable
  * @param forget must run if the call fails, so that its correction is not reported
  */
-public record Identity(String sent, @Nullable String arguments, Runnable forget) {
+record Identity(String sent, @Nullable String arguments, Runnable forget) {
 }

@@ -19,14 +19,14 @@ import org.springframework.util.StringUtils;
  * @param complete whether it replaces what the request tells. An empty one may be shared
  * by callers who have nothing else in common
  */
-public record Stated(String digest, boolean complete) {
+record Stated(String digest, boolean complete) {
 
 	/**
 	 * Describe a key. Objects are compared by their fields, because their text may leave
 	 * some out.
 	 * @throws LockKeyException if the value cannot be digested
 	 */
-	public static Stated key(@Nullable Object value) {
+	static Stated key(@Nullable Object value) {
 		return new Stated(digest(value, ValueDigest::isOfTheJdk), !isEmpty(value));
 	}
 
@@ -35,7 +35,7 @@ public record Stated(String digest, boolean complete) {
 	 * with the first request.
 	 * @throws LockKeyException if the value cannot be digested
 	 */
-	public static Stated user(@Nullable Object value) {
+	static Stated user(@Nullable Object value) {
 		return new Stated(digest(value, (type) -> true), !hasEmptyPart(value));
 	}
 
