@@ -4,6 +4,6 @@ lock:
     backend: jdbc
   correctness:
     backend: jdbc
-  jdbc:
+  tables:
     # Create the table lock_entry.
-    initialize-schema: always
+    initialize: always

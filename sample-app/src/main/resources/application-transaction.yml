@@ -5,6 +5,6 @@ lock:
   # The interest job needs a lock without a transaction.
   efficiency:
     backend: jdbc
-  jdbc:
+  tables:
     # Create the table lock_entry.
-    initialize-schema: always
+    initialize: always

@@ -5,10 +5,11 @@ lock:
       # Services that receive the fencing tokens of the current locks.
       hosts: localhost
     jdbc:
-      # Create the table lock_fence, in which the database remembers the newest token of each lock.
-      initialize-schema: always
       # Not supported on H2.
       terminate-stale-transactions: false
+  tables:
+    # Create the tables of the locks. In lock_fence, the database remembers the newest token of each lock.
+    initialize: always
 
 ledger:
   # The service that changes the ledger in a transfer across two services.

@@ -21,6 +21,7 @@ import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.backend.Assumption;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.jdbc.JdbcFencingGuard;
+import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.UsesServer;
 import org.mockito.Mockito;
 
@@ -117,7 +118,7 @@ class GapTests {
 
 	@Test
 	void unfencedPrimaryDatabaseFailsOnlyItsOwnTransactions() {
-		withSecondGuard(withSecondDatabase()).withPropertyValues("lock.tables.initialize=never").run((context) -> {
+		withSecondGuard(withSecondDatabase()).withInitializer(OwnTables.only("lock")).run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			wallets.withoutTransaction(() -> inSecondDatabase(context, this::empty));
 			assertSuspected(context, "The primary database is not fenced");
@@ -129,7 +130,7 @@ class GapTests {
 	@Test
 	void uncheckedSenderIsRefusedUntilTheTableExists() {
 		failing("transaction").withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
-			.withPropertyValues("lock.tables.initialize=never")
+			.withInitializer(OwnTables.only("lock"))
 			.run((context) -> {
 				Supplier<String> receive = () -> context.getBean(SenderLocks.class)
 					.execute(HEADER, "k", LockLease::key);

@@ -64,8 +64,7 @@ final class Instance implements AutoCloseable {
 			.initializers((created) -> ((GenericApplicationContext) created).registerBean("database", type, () -> pool))
 			.properties("spring.main.banner-mode=off", "lock.namespace=" + NAMESPACE, LongTtl.PROPERTY,
 					"lock.efficiency.backend=memory", "lock.correctness.backend=" + backend,
-					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
-					"lock.once.initialize-schema=always", "management.endpoints.web.exposure.include=locks",
+					"lock.tables.initialize=always", "management.endpoints.web.exposure.include=locks",
 					"management.endpoint.locks.show-keys=always")
 			.properties(properties)
 			.run();

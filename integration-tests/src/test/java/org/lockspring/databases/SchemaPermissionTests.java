@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -18,7 +19,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
- * {@code initialize-schema=always} for a user who may change rows, but not the schema.
+ * {@code lock.tables.initialize=always} for a user who may change rows, but not the
+ * schema.
  */
 @Tag("slow")
 class SchemaPermissionTests {
@@ -87,7 +89,7 @@ class SchemaPermissionTests {
 				.collect(Collectors.joining("\n"));
 			assertThat(messages)
 				.contains((this.engine == Engine.POSTGRESQL) ? "permission denied for schema" : "CREATE command denied")
-				.doesNotContainPattern("(?i)\\bset \\S*initialize-schema(=| to )'?always");
+				.doesNotContain("lock.tables.initialize=always");
 		}
 
 		@ParameterizedTest

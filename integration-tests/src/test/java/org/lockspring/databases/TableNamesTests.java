@@ -12,7 +12,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -95,14 +97,14 @@ class TableNamesTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "lock.jdbc, lock_entry", "lock.fencing.jdbc, lock_fence", "lock.once, lock_run" })
-	void propertyOfOneTableOverridesThatOfAll(String prefix, String table, @TempDir Path folder) {
-		application(h2(folder), "jdbc").withPropertyValues(ALL, prefix + ".initializeSchema=embedded")
+	@CsvSource({ "lock_entry, fence, run", "lock_fence, lock, run", "lock_run, lock, fence" })
+	void failedStartNamesTheOneMissingTableAndItsAdviceWorks(String table, String first, String second,
+			@TempDir Path folder) {
+		application(h2(folder), "jdbc").withInitializer(OwnTables.only(first, second))
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("need the table " + table + ",", "default-schema", "set lock.tables.schema"));
-		application(h2(folder), "jdbc")
-			.withPropertyValues("lock.tables.initialize=never", prefix + ".initialize-schema=always")
-			.run((context) -> assertThat(context).hasNotFailed());
+				.hasMessageContainingAll("need the table " + table + ",", "default-schema", "set lock.tables.schema",
+						ALL));
+		application(h2(folder), "jdbc").withPropertyValues(ALL).run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	@Test

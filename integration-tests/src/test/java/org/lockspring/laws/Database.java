@@ -8,6 +8,7 @@ import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 import org.postgresql.ds.PGSimpleDataSource;
+
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The databases on which generated programs run. */
@@ -51,9 +52,7 @@ enum Database {
 	private static List<String> properties(String url, String user, String password) {
 		return List.of("spring.datasource.url=" + url, "spring.datasource.username=" + user,
 				"spring.datasource.password=" + password, "spring.datasource.hikari.minimum-idle=1",
-				"spring.application.name=laws-" + UUID.randomUUID(), LongTtl.PROPERTY,
-				"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
-				"lock.once.initialize-schema=always");
+				"spring.application.name=laws-" + UUID.randomUUID(), LongTtl.PROPERTY, "lock.tables.initialize=always");
 	}
 
 	/**

@@ -24,6 +24,7 @@ import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.autoconfigure.LockR2dbcAutoConfiguration;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.Configurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -58,7 +59,7 @@ final class ReactiveDatabase implements AutoCloseable {
 	ReactiveDatabase(DriverManagerDataSource empty) {
 		this(empty.getUrl().startsWith("jdbc:mysql:") ? "mysql" : "mariadb",
 				List.of("spring.datasource.url=" + empty.getUrl(), "spring.datasource.username=" + empty.getUsername(),
-						"spring.datasource.password=", LongTtl.PROPERTY, "lock.jdbc.initialize-schema=always"));
+						"spring.datasource.password=", LongTtl.PROPERTY, "lock.tables.initialize=always"));
 	}
 
 	private ReactiveDatabase(String platform, List<String> properties) {

@@ -22,6 +22,8 @@ import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.OwnTables;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -72,8 +74,7 @@ abstract class ReceiverLawsContract {
 		try (ReactiveDatabase database = new ReactiveDatabase(database())) {
 			database.jdbc().execute("ALTER TABLE lock_fence RENAME TO hidden");
 			ApplicationContext receiver = database.start((context) -> {
-			}, ReceiverPrograms.JDBC, "lock.correctness.backend=transaction",
-					"lock.fencing.jdbc.initialize-schema=never");
+			}, ReceiverPrograms.JDBC, "lock.correctness.backend=transaction", "lock.tables.initialize=never");
 			Supplier<String> locked = () -> receiver.getBean(LockTemplate.class)
 				.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS), LockLease::key);
 			LongFunction<String> send = (token) -> receiver.getBean(TransactionTemplate.class)
@@ -101,7 +102,7 @@ abstract class ReceiverLawsContract {
 					LockHttpAutoConfiguration.class))
 			.withPropertyValues(database().create().toArray(String[]::new))
 			.withPropertyValues("lock.correctness.backend=transaction");
-		receiver.withPropertyValues("lock.fencing.jdbc.initialize-schema=never")
+		receiver.withInitializer(OwnTables.only("lock"))
 			.run((context) -> assertThat(context).getFailure().hasMessageContaining("need the table lock_fence"));
 		receiver.run((context) -> assertThat(context).hasNotFailed());
 	}

@@ -49,11 +49,9 @@ class TrainingRunRecipeTests {
 		this.servers.close();
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "lock.ttl=30s", "lock.fencing.jdbc.platform=postgresql lock.once.platform=postgresql",
-			"lock.fencing.jdbc.schema=own-@@platform@@.sql lock.once.schema=own-@@platform@@.sql" })
-	void failureNamesTheProperty(String settings) {
-		this.application.withPropertyValues(settings.split(" "))
+	@Test
+	void failureNamesTheProperty() {
+		this.application
 			.run((context) -> assertThat(context).getFailure().hasMessageContaining("lock.tables.initialize=never"));
 	}
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockNotAcquiredException;
+
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -51,8 +52,7 @@ class DistributedLockAspectTests {
 	}
 
 	private static ApplicationContextRunner aspectj(Class<?>... beans) {
-		return Locks.application(beans)
-			.withPropertyValues("lock.annotation.mode=aspectj", "lock.annotation.self-invocation=fail");
+		return Locks.application(beans).withPropertyValues("lock.annotation.mode=aspectj", "lock.on-mistake=fail");
 	}
 
 	static class WhatProxiesCannotDo implements Callable<String> {

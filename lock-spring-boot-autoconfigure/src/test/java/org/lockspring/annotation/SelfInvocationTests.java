@@ -9,6 +9,7 @@ import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -43,15 +44,11 @@ class SelfInvocationTests {
 	}
 
 	@Test
-	void propertyStopsTheApplicationOrSwitchesTheCheckOff(CapturedOutput output) {
+	void intendedCallIsNotLogged(CapturedOutput output) {
 		Locks.application(Steps.class)
-			.withPropertyValues("lock.annotation.self-invocation=ignore")
+			.withPropertyValues("lock.intended.call-on-this=*")
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(Locks.warnings(output)).isEmpty();
-		Locks.application(Steps.class)
-			.withPropertyValues("lock.annotation.self-invocation=fail")
-			.run((context) -> assertThat(Locks.refusal(context).getSubject())
-				.isEqualTo("SelfInvocationTests.Steps#step()"));
 	}
 
 	@Test
@@ -61,7 +58,7 @@ class SelfInvocationTests {
 			.run((context) -> assertThat(Locks.refusal(context).getSubject())
 				.isEqualTo("SelfInvocationTests.Steps#step()"));
 		Locks.application(Steps.class)
-			.withPropertyValues("lock.on-mistake=fail", "lock.annotation.self-invocation=ignore")
+			.withPropertyValues("lock.on-mistake=fail", "lock.intended.call-on-this=*")
 			.run((context) -> assertThat(context).hasNotFailed());
 	}
 

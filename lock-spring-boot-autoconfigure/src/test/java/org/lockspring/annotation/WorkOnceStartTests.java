@@ -7,6 +7,9 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockKeyException;
 import org.lockspring.LockMode;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.testing.OwnTables;
+import reactor.core.publisher.Mono;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -16,7 +19,6 @@ import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfigu
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
-import reactor.core.publisher.Mono;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -51,8 +53,8 @@ class WorkOnceStartTests {
 
 	@Test
 	void missingTableIsRefusedWithTheStatementThatCreatesIt() {
-		assertRefused(withDatabase(Once.class).withPropertyValues("lock.once.initialize-schema=never"), "Once#run()",
-				"CREATE TABLE IF NOT EXISTS lock_run", "lock.once.initialize-schema=always");
+		assertRefused(withDatabase(Once.class).withInitializer(OwnTables.only("lock", "fence")), "Once#run()",
+				"CREATE TABLE IF NOT EXISTS lock_run", "lock.tables.initialize=always");
 	}
 
 	@Test

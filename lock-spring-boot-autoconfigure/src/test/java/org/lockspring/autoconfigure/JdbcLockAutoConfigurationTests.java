@@ -16,6 +16,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
+import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -140,20 +141,17 @@ class JdbcLockAutoConfigurationTests {
 
 	@Test
 	void missingTableEndsTheStartOfAnApplicationThatLocksByAnnotation() {
-		this.withDatabase.withPropertyValues("lock.jdbc.initialize-schema=never")
-			.withBean(Locked.class)
-			.run((context) -> {
-				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer()
-					.analyze(context.getStartupFailure());
-				assertThat(analysis.getDescription()).contains("Locked#run", "lock_entry");
-				assertThat(analysis.getAction()).contains("CREATE TABLE", "lock.jdbc.initialize-schema=always",
-						"@LockDataSource");
-			});
+		this.withDatabase.withInitializer(OwnTables.only("fence")).withBean(Locked.class).run((context) -> {
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			assertThat(analysis.getDescription()).contains("Locked#run", "lock_entry");
+			assertThat(analysis.getAction()).contains("CREATE TABLE", "lock.tables.initialize=always",
+					"@LockDataSource");
+		});
 	}
 
 	@Test
 	void missingTableIsLearnedAtTheFirstUseOtherwise() {
-		this.withDatabase.withPropertyValues("lock.jdbc.initialize-schema=never")
+		this.withDatabase.withInitializer(OwnTables.only("fence"))
 			.run((context) -> assertThatExceptionOfType(LockUnavailableException.class)
 				.isThrownBy(() -> context.getBean(LockTemplate.class).acquire("k"))
 				.withMessageContaining("CREATE TABLE"));
@@ -164,8 +162,7 @@ class JdbcLockAutoConfigurationTests {
 		PGSimpleDataSource database = PostgresServer.freshDatabase();
 		this.withDatabase
 			.withPropertyValues("spring.datasource.url=" + database.getUrl(), "spring.datasource.username=postgres",
-					"spring.datasource.password=postgres", "lock.jdbc.initialize-schema=always",
-					"lock.fencing.jdbc.initialize-schema=always")
+					"spring.datasource.password=postgres", "lock.tables.initialize=always")
 			.run((context) -> assertLocks(context, context.getBean(JdbcTemplate.class)));
 	}
 

@@ -33,9 +33,8 @@ class LocalLockAutoConfigurationTests {
 				DataSourceTransactionManagerAutoConfiguration.class, TransactionAutoConfiguration.class,
 				LocalLockAutoConfiguration.class, LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class,
 				LockFencingAutoConfiguration.class))
-		.withPropertyValues("spring.datasource.generate-unique-name=true", "lock.fencing.jdbc.initialize-schema=never",
-				"lock.jdbc.initialize-schema=never", "lock.zookeeper.connect-string=127.0.0.1:1",
-				"lock.etcd.endpoints=127.0.0.1:1",
+		.withPropertyValues("spring.datasource.generate-unique-name=true", "lock.tables.initialize=never",
+				"lock.zookeeper.connect-string=127.0.0.1:1", "lock.etcd.endpoints=127.0.0.1:1",
 				"lock.redlock.nodes=redis://127.0.0.1:1,redis://127.0.0.1:2,redis://127.0.0.1:3",
 				"spring.data.redis.port=1");
 

@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure;
 
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,6 +27,7 @@ import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.transaction.internal.fence.DeferredRelease;
 import org.lockspring.transaction.internal.fence.TransactionFence;
+import org.mockito.Mockito;
 import org.postgresql.ds.PGSimpleDataSource;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -275,8 +277,7 @@ class LockFencingAutoConfigurationTests {
 		for (int start = 0; start < 2; start++) {
 			this.contextRunner
 				.withPropertyValues("spring.datasource.url=" + database.getUrl(), "spring.datasource.username=postgres",
-						"spring.datasource.password=postgres", "lock.fencing.jdbc.initialize-schema=always",
-						"lock.fencing.jdbc.continue-on-error=false")
+						"spring.datasource.password=postgres", "lock.tables.initialize=always")
 				.run((context) -> assertFenced(context));
 		}
 	}
@@ -290,13 +291,13 @@ class LockFencingAutoConfigurationTests {
 
 	@Test
 	void missingTableFailsTheCheckWithItsStatement() {
-		this.contextRunner.withPropertyValues("lock.fencing.jdbc.initialize-schema=never").run((context) -> {
+		this.contextRunner.withPropertyValues("lock.tables.initialize=never").run((context) -> {
 			assertThat(context).hasNotFailed();
 			assertRuns(context, LockRequest.of("k"));
 			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> checkTable(context))
 				.satisfies((ex) -> {
 					assertThat(ex.getSubject() + ex.getProblem()).contains("Job#run", "lock_fence");
-					assertThat(ex.getRemedy()).contains("lock.fencing.jdbc.initialize-schema=always");
+					assertThat(ex.getRemedy()).contains("lock.tables.initialize=always");
 					String statement = ex.getRemedy().split("or run: |\n\n")[1];
 					assertThat(statement).startsWith("CREATE TABLE IF NOT EXISTS lock_fence");
 					context.getBean(JdbcTemplate.class).execute(statement);
@@ -322,9 +323,12 @@ class LockFencingAutoConfigurationTests {
 	}
 
 	@Test
-	void databaseWithoutAScriptDoesNotStopTheStart() {
-		this.contextRunner
-			.withPropertyValues("lock.fencing.jdbc.initialize-schema=always", "lock.fencing.jdbc.platform=informix")
+	void databaseWithoutAScriptDoesNotStopTheStart() throws SQLException {
+		DataSource database = Mockito.mock(DataSource.class, Mockito.RETURNS_DEEP_STUBS);
+		Mockito.when(database.getConnection().getMetaData().getDatabaseProductName()).thenReturn("Informix");
+		Mockito.when(database.getConnection().getMetaData().getDatabaseProductVersion()).thenReturn("14.10");
+		this.contextRunner.withBean(DataSource.class, () -> database)
+			.withPropertyValues("lock.tables.initialize=always")
 			.run((context) -> assertThat(context).hasNotFailed());
 	}
 

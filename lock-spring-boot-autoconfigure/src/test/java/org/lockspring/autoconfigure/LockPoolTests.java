@@ -51,7 +51,7 @@ class LockPoolTests {
 	private final ApplicationContextRunner application = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class, LockAutoConfiguration.class))
 		.withPropertyValues("lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc",
-				"lock.jdbc.initialize-schema=always");
+				"lock.tables.initialize=always");
 
 	private static HikariDataSource pool(DataSource database, int size) {
 		HikariDataSource pool = new HikariDataSource();

@@ -17,6 +17,7 @@ import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -65,27 +66,22 @@ class LockStartCheckTests {
 
 	@Test
 	void correctnessWithoutTheTableFailsTheStartAndNamesTheStatement() {
-		this.withDatabase.withPropertyValues("lock.fencing.jdbc.initialize-schema=never")
-			.withBean(Correct.class)
-			.run((context) -> {
-				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer()
-					.analyze(context.getStartupFailure());
-				assertThat(analysis.getAction()).containsIgnoringCase("CREATE TABLE")
-					.contains("lock_fence", "lock.fencing.jdbc.initialize-schema");
-			});
+		this.withDatabase.withInitializer(OwnTables.only("lock")).withBean(Correct.class).run((context) -> {
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			assertThat(analysis.getAction()).containsIgnoringCase("CREATE TABLE")
+				.contains("lock_fence", "lock.tables.initialize");
+		});
 	}
 
 	@Test
 	void efficiencyNeedsNoTable() {
-		this.withDatabase.withPropertyValues("lock.fencing.jdbc.initialize-schema=never")
-			.withBean(Efficient.class)
-			.run((context) -> {
-				context.getBean(Efficient.class).run();
-				assertThatExceptionOfType(LockUnavailableException.class)
-					.isThrownBy(() -> context.getBean(LockTemplate.class)
-						.acquire(LockRequest.of("k").withMode(LockMode.CORRECTNESS)))
-					.withMessageContainingAll("lock_fence", "CREATE TABLE");
-			});
+		this.withDatabase.withInitializer(OwnTables.only("lock")).withBean(Efficient.class).run((context) -> {
+			context.getBean(Efficient.class).run();
+			assertThatExceptionOfType(LockUnavailableException.class)
+				.isThrownBy(() -> context.getBean(LockTemplate.class)
+					.acquire(LockRequest.of("k").withMode(LockMode.CORRECTNESS)))
+				.withMessageContainingAll("lock_fence", "CREATE TABLE");
+		});
 	}
 
 	@Test
@@ -177,8 +173,8 @@ class LockStartCheckTests {
 	@Test
 	void assumptionsOfTheTransactionBackendAreCheckedBeforeTheFirstCall() {
 		this.withDatabase
-			.withPropertyValues("lock.correctness.backend=transaction", "lock.correctness.unmet-assumptions=fail",
-					"lock.fencing.jdbc.initialize-schema=never")
+			.withPropertyValues("lock.correctness.backend=transaction", "lock.correctness.unmet-assumptions=fail")
+			.withInitializer(OwnTables.only("lock"))
 			.withBean(Correct.class)
 			.run((context) -> assertThat(context.getBean(LockAssumptions.class).latest())
 				.anyMatch((result) -> result.source().equals("transaction"))

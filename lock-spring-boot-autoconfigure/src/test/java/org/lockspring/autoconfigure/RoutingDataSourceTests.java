@@ -16,6 +16,7 @@ import org.lockspring.actuate.LockHealthIndicator;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.testing.UsesServer;
 import org.mockito.Mockito;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -67,8 +68,7 @@ class RoutingDataSourceTests {
 
 	private ApplicationContextRunner runner(String backend, String initialize) {
 		return this.contextRunner.withPropertyValues("lock.correctness.backend=" + backend,
-				"lock.jdbc.initialize-schema=" + initialize, "lock.fencing.jdbc.initialize-schema=" + initialize,
-				"lock.once.initialize-schema=" + initialize);
+				"lock.tables.initialize=" + initialize);
 	}
 
 	static class Job {

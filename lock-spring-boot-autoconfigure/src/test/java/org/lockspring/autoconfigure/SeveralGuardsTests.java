@@ -19,7 +19,9 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -68,7 +70,7 @@ class SeveralGuardsTests {
 
 	@Test
 	void aPrimaryDatabaseWithoutTheTableIsReportedAndKeepsWorking(CapturedOutput output) {
-		withGuard(url()).withPropertyValues("lock.fencing.jdbc.initialize-schema=never").run((context) -> {
+		withGuard(url()).withInitializer(OwnTables.only("lock")).run((context) -> {
 			assertThat(locked(context, "SELECT 'done'")).isEqualTo("done");
 			assertThat(output).containsOnlyOnce("The primary database is not fenced");
 		});

@@ -99,7 +99,7 @@ final class StalledHolder {
 			.bannerMode(Banner.Mode.OFF)
 			.properties("spring.application.name=stalled", "spring.data.redis.port=" + args[0],
 					"spring.datasource.url=" + args[1], "spring.datasource.username=" + args[2],
-					"spring.datasource.password=", "lock.fencing.jdbc.initialize-schema=always")
+					"spring.datasource.password=", "lock.tables.initialize=always")
 			.run();
 	}
 

@@ -39,6 +39,7 @@ import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.Repetitions;
+
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -125,7 +126,7 @@ abstract class TransactionLocksContract {
 			.web(WebApplicationType.NONE)
 			.initializers((created) -> created.getBeanFactory().registerSingleton("database", pool))
 			.properties("lock.correctness.backend=transaction", "lock.efficiency.backend=memory",
-					"lock.jdbc.initialize-schema=always", "spring.main.banner-mode=off", "lock.namespace=bank",
+					"lock.tables.initialize=always", "spring.main.banner-mode=off", "lock.namespace=bank",
 					"spring.data.redis.port=1", "spring.jpa.hibernate.ddl-auto=none")
 			.properties(properties)
 			.run();

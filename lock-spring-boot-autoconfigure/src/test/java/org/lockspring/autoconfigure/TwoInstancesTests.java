@@ -80,7 +80,7 @@ class TwoInstancesTests {
 		SpringApplication application = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
 			.properties("spring.application.name=shop", "spring.data.redis.port=" + RedisServer.shared().port(),
 					"spring.datasource.url=" + database.getURL(), "spring.datasource.username=" + database.getUser(),
-					"spring.datasource.password=", "lock.fencing.jdbc.initialize-schema=always", "lock.wait-time=100s",
+					"spring.datasource.password=", "lock.tables.initialize=always", "lock.wait-time=100s",
 					LongTtl.PROPERTY)
 			.build();
 		return application.run();

@@ -27,6 +27,7 @@ import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.testing.FenceTables;
+
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -598,8 +599,7 @@ abstract class JdbcFencingGuardContract {
 		});
 		assertThat(failures).hasSize(3).allSatisfy((failure) -> {
 			assertThat(failure).isInstanceOf(LockUnavailableException.class)
-				.hasMessageContainingAll("lock_fence", "is missing", "lock.fencing.jdbc.initialize-schema=always",
-						"CREATE TABLE");
+				.hasMessageContainingAll("lock_fence", "is missing", "lock.tables.initialize=always", "CREATE TABLE");
 			assertThat(((LockUnavailableException) failure).isRetryable()).isFalse();
 		});
 		FenceTables.create(this.jdbc.getDataSource());

@@ -49,6 +49,7 @@ import org.lockspring.core.OnLoss;
 import org.lockspring.core.OnUnavailable;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.Repetitions;
+
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
@@ -455,7 +456,7 @@ public abstract class JdbcLockBackendContract extends LockBackendContract {
 	void missingTableNamesTheStatementThatCreatesItAndIsNotRemembered() {
 		this.jdbc.execute("DROP TABLE lock_entry");
 		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> acquire(this.backend, "k"))
-			.withMessageContainingAll("'k'", "CREATE TABLE", "lock_entry", "lock.jdbc.initialize-schema")
+			.withMessageContainingAll("'k'", "CREATE TABLE", "lock_entry", "lock.tables.initialize")
 			.satisfies((ex) -> assertThat(ex.isRetryable()).isFalse());
 		assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(this.backend::requireTable);
 		createTable(this.database, platform());

@@ -19,15 +19,17 @@ import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.integration.IntegrationLockRegistry;
 import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.integration.IntegrationLockRegistry;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -107,7 +109,7 @@ class AdapterStartTests {
 	@Test
 	void correctnessNeedsTheFenceTableAndAStore() {
 		ApplicationContextRunner fenced = this.withTables.withUserConfiguration(Fenced.class);
-		fenced.withPropertyValues("lock.fencing.jdbc.initialize-schema=never")
+		fenced.withInitializer(OwnTables.only("lock"))
 			.run((context) -> assertThat(context).getFailure().hasMessageContainingAll("lock_fence", "provider"));
 		fenced.withPropertyValues("lock.correctness.backend=transaction")
 			.run((context) -> assertThat(context).getFailure().hasMessageContaining("it is 'transaction'"));

@@ -70,7 +70,7 @@ class RollingDeploymentTests {
 				locked_at TIMESTAMP NOT NULL, locked_by VARCHAR(255) NOT NULL)""");
 		deploy(JdbcLocks.class, "spring.datasource.url=" + database.getURL(),
 				"spring.datasource.username=" + database.getUser(), "spring.datasource.password=postgres",
-				"lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc", "lock.jdbc.initialize-schema=always");
+				"lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc", "lock.tables.initialize=always");
 	}
 
 	/**

@@ -85,7 +85,7 @@ class StalledServiceTests {
 	private TestJvm warehouse(int port) {
 		return TestJvm.start(StalledWarehouse.class, this.stopped.toString(), "server.port=" + port,
 				"spring.datasource.url=" + this.database.getURL(), "spring.datasource.username=postgres",
-				"spring.datasource.password=postgres", "lock.fencing.jdbc.initialize-schema=always");
+				"spring.datasource.password=postgres", "lock.tables.initialize=always");
 	}
 
 	@AfterEach

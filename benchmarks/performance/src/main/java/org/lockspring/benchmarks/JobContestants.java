@@ -7,6 +7,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.transaction.LockedTransactionTemplate;
+
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -75,8 +76,7 @@ enum JobContestants implements JobContestant {
 	@Override
 	public ConfigurableApplicationContext start(String name, int port, String url) {
 		return JobContestant.application(this.application, name, port, url)
-			.properties("lock.efficiency.backend=redis", "lock.jdbc.initialize-schema=always",
-					"lock.fencing.jdbc.initialize-schema=always")
+			.properties("lock.efficiency.backend=redis", "lock.tables.initialize=always")
 			.properties(this.properties)
 			.run();
 	}

@@ -90,7 +90,7 @@ class DepositScenarios {
 	 * Stop the first instance in the transaction that holds the lock.
 	 */
 	Verdict pauseInTransaction(Run run) throws Exception {
-		return run(run, "transaction", Map.of("lock.jdbc.initialize-schema", "always"), (first, second, account) -> {
+		return run(run, "transaction", Map.of("lock.tables.initialize", "always"), (first, second, account) -> {
 			first.begin(DEPOSIT, account);
 			first.await("read");
 			try (Closeable stopped = first.stop()) {

@@ -30,7 +30,7 @@ final class JdbcStore implements Store {
 				this.resources.url()
 					.replace(":" + PostgresServer.port() + "/", ":" + this.links.get(worker).port() + "/")
 						+ "?connectTimeout=1&socketTimeout=2&cancelSignalTimeout=1",
-				"lock.jdbc.timeout", "1s", "lock.jdbc.initialize-schema", "never", "lock.efficiency.backend", "jdbc",
+				"lock.jdbc.timeout", "1s", "lock.tables.initialize", "never", "lock.efficiency.backend", "jdbc",
 				"lock.correctness.backend", "jdbc");
 	}
 

@@ -23,7 +23,7 @@ final class TransactionStore implements Store {
 	@Override
 	public Map<String, String> properties(int worker) {
 		return Map.of("lock.correctness.backend", "transaction", "lock.efficiency.backend", "memory",
-				"lock.jdbc.initialize-schema", "never", "faults.min-hold", "0");
+				"lock.tables.initialize", "never", "faults.min-hold", "0");
 	}
 
 	@Override

@@ -28,7 +28,7 @@ record KnownProperty(ConfigurationPropertyName name, String type, String default
 	private static final Pattern ENTRY_START = Pattern.compile("(?=\"name\":)");
 
 	/**
-	 * Read the metadata in the library's jar.
+	 * Read the metadata in the library's jar, without the removed properties.
 	 * @return no properties if it is missing, as in a native image
 	 */
 	static List<KnownProperty> all() {
@@ -56,7 +56,7 @@ record KnownProperty(ConfigurationPropertyName name, String type, String default
 			return List.of();
 		}
 		return ENTRY_START.splitAsStream(metadata.substring(start, end))
-			.filter((entry) -> field(entry, "name").startsWith("lock."))
+			.filter((entry) -> field(entry, "name").startsWith("lock.") && !entry.contains("\"deprecation\":"))
 			.map((entry) -> new KnownProperty(ConfigurationPropertyName.adapt(field(entry, "name"), '.'),
 					field(entry, "type"), field(entry, "defaultValue")))
 			.toList();

@@ -7,7 +7,7 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.sql.init.DatabaseInitializationMode;
 
-/** Decides whether and with which script each table is created. */
+/** The names of the tables, and whether the library creates them. */
 public record TableSetup(LockTables tables, TableSetup.Settings settings) implements AopInfrastructureBean {
 
 	/**

@@ -129,7 +129,7 @@ class AutoCommitFencingTests {
 			HikariDataSource pool = new HikariDataSource();
 			pool.setDataSource(PostgresServer.freshDatabase());
 			return pool;
-		}).withPropertyValues("lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always");
+		}).withPropertyValues("lock.tables.initialize=always");
 	}
 
 	private static JdbcTemplate table(BeanFactory context) {

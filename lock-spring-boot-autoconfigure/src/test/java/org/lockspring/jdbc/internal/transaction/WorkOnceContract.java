@@ -144,8 +144,7 @@ abstract class WorkOnceContract {
 					HikariDataSource.class, () -> pool))
 			.properties("spring.main.banner-mode=off", "lock.namespace=jobs", "lock.instance-name=" + name,
 					"lock.efficiency.backend=memory", "lock.correctness.backend=memory",
-					"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
-					"lock.once.initialize-schema=always", "schedule.first=0 0 0 1 " + FIRST_MONTH + " *",
+					"lock.tables.initialize=always", "schedule.first=0 0 0 1 " + FIRST_MONTH + " *",
 					"schedule.second=0 0 1 1 " + FIRST_MONTH + " *")
 			.properties(properties)
 			.run();
