@@ -1,7 +1,23 @@
 package org.lockspring.composition;
 
-import io.micrometer.context.ContextRegistry;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
 import javax.sql.DataSource;
+
+import io.micrometer.context.ContextRegistry;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -20,35 +36,22 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.MongoServer;
+import org.lockspring.testing.UsesServer;
+import reactor.core.publisher.Hooks;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.lockspring.testing.MongoServer;
-import org.lockspring.testing.UsesServer;
-import java.lang.reflect.Proxy;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiConsumer;
-import java.util.function.Supplier;
-import reactor.core.publisher.Mono;
-import reactor.core.publisher.Hooks;
-import reactor.core.scheduler.Schedulers;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.util.Assert;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -109,25 +112,34 @@ class ReactiveTenantTests {
 			});
 		}
 
-		/** A blocking caller without a tenant stands for a reactive one of release 4. */
 		@Test
-		void propagatedTenantStillExcludesReactiveCallersOfEarlierReleases() {
+		void propagatedTenantHasNoEntryInTheDefaultDatabase() {
 			propagate(true);
-			run((earlier, current) -> {
-				assertThat(reactive(current, "a", REQUEST, () -> isFree(earlier, DEFAULT))).isFalse();
-				try (LockLease lease = blocking(earlier).acquireDetached(REQUEST)) {
-					assertThat(reactive(current, "a", REQUEST, () -> true)).isNull();
-					assertThat(isFree(current, "a")).isTrue();
+			run((one, other) -> {
+				assertThat(reactive(other, "a", REQUEST, () -> isFree(one, DEFAULT))).isTrue();
+				try (LockLease lease = blocking(one).acquireDetached(REQUEST)) {
+					assertThat(reactive(other, "a", REQUEST, () -> true)).isTrue();
 				}
 			});
 		}
 
 		@Test
-		void bothEntriesAreRenewed() {
+		void tenantThatIsNotPropagatedIsReportedBesideOtherThreadLocals() {
+			// The value arrives in a thread local that the router does not read
+			ContextRegistry.getInstance().registerThreadLocalAccessor("tenant", new ThreadLocal<String>());
+			run((one, unused) -> {
+				assertThat(reactive(one, "a", REQUEST, () -> true)).isTrue();
+				assertThat(isFree(one, "a")).isTrue();
+				assertThat(reports(one)).contains("lock.intended.tenant-not-propagated");
+			});
+		}
+
+		@Test
+		void entryOfTheTenantIsRenewed() {
 			propagate(true);
 			run((one, other) -> assertThat(reactive(other, "a", REQUEST.withTtl(Duration.ofSeconds(3)), () -> {
 				await().until(() -> blocking(other).locks().get(0).renewals() > 4);
-				return isFree(one, "a") || isFree(one, DEFAULT);
+				return isFree(one, "a");
 			})).isFalse());
 		}
 
@@ -243,27 +255,41 @@ class ReactiveTenantTests {
 			run((one, other) -> {
 				assertThat(reactive(other, "a", REQUEST, () -> isFree(one, DEFAULT))).isFalse();
 				assertThat(reports(other)).contains("default database", "has the table");
+				assertThat(reactive(other, "a", REQUEST, () -> reactive(one, "a", REQUEST, () -> true) == null))
+					.isTrue();
+				assertThat(isFree(one, DEFAULT)).isTrue();
 			});
 		}
 
 		@Test
-		void defaultDatabaseThatFailsAfterItHasAnsweredIsNotLeftOut() {
+		void entryOfATenantWithoutTheTableIsRenewed() {
+			new JdbcTemplate(this.databases.get("a")).execute("DROP TABLE lock_entry");
+			propagate(true);
+			run((one, other) -> assertThat(reactive(other, "a", REQUEST.withTtl(Duration.ofSeconds(3)), () -> {
+				await().until(() -> blocking(other).locks().get(0).renewals() > 4);
+				return isFree(one, DEFAULT);
+			})).isFalse());
+		}
+
+		@Test
+		void defaultDatabaseNeedsTheTableOnlyForATenantWithoutIt() {
+			new JdbcTemplate(this.databases.get(DEFAULT)).execute("DROP TABLE lock_entry");
+			new JdbcTemplate(this.databases.get("b")).execute("DROP TABLE lock_entry");
 			propagate(true);
 			run((one, other) -> {
-				assertThat(reactive(other, "a", REQUEST, () -> true)).isTrue();
-				new JdbcTemplate(this.databases.get(DEFAULT)).execute("DROP TABLE lock_entry");
+				assertThat(reactive(other, "a", REQUEST, () -> isFree(one, "a"))).isFalse();
 				assertThatExceptionOfType(LockUnavailableException.class)
-					.isThrownBy(() -> reactive(other, "a", REQUEST, () -> true));
-				assertThat(isFree(one, "a")).isTrue();
+					.isThrownBy(() -> reactive(other, "b", REQUEST, () -> true))
+					.withMessageContaining("lock_entry");
 			});
 		}
 
 		@Test
-		void readersHoldBothDatabases() {
+		void readerHoldsTheDatabaseOfItsTenant() {
 			propagate(true);
 			run((one, other) -> {
 				assertThat(
-						reactive(other, "a", REQUEST.withShared(true), () -> isFree(one, "a") || isFree(one, DEFAULT)))
+						reactive(other, "a", REQUEST.withShared(true), () -> isFree(one, "a") || !isFree(one, DEFAULT)))
 					.isFalse();
 				assertThat(isFree(one, "a") && isFree(one, DEFAULT)).isTrue();
 			});
@@ -344,6 +370,7 @@ class ReactiveTenantTests {
 
 		@Test
 		void lostResponseOfTheDefaultDatabaseLeavesNoEntry() {
+			new JdbcTemplate(this.tenants.databases.get("a")).execute("DROP TABLE lock_entry");
 			AtomicBoolean lost = new AtomicBoolean();
 			this.tenants.databases.compute(DEFAULT,
 					(name, database) -> (DataSource) losingOneResponse(database, DataSource.class, lost));
@@ -351,13 +378,10 @@ class ReactiveTenantTests {
 				assertThatExceptionOfType(LockUnavailableException.class)
 					.isThrownBy(() -> Contract.reactive(other, "a", REQUEST, () -> true));
 				assertThat(lost).isTrue();
-				await().until(() -> Contract.isFree(one, "a") && Contract.isFree(one, DEFAULT));
+				await().until(() -> Contract.isFree(one, DEFAULT));
 			});
 		}
 
-		/**
-		 * Release 4 has run such a program, so its lock must not be lost or refused now.
-		 */
 		@Test
 		void tenantThatRenewalsCannotReachKeepsItsLockInTheDefaultDatabase() {
 			DataSource opaque = new AbstractDataSource() {
