@@ -30,7 +30,7 @@ import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RejectDuplicates;
-import org.lockspring.backend.RunStore;
+import org.lockspring.backend.internal.RunStore;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.sql.LockTables;

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.backend.RunStore;
+import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.once.internal.RunPeriods;
 

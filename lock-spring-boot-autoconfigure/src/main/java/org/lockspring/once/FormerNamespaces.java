@@ -3,7 +3,7 @@ package org.lockspring.once;
 import java.util.ArrayList;
 import java.util.List;
 
-import org.lockspring.backend.RunStore;
+import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredNames;
 
 /**

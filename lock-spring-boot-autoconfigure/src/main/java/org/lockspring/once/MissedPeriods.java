@@ -17,8 +17,8 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.backend.RunStore;
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.RunStore;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.internal.RunPeriods;
 
 /**

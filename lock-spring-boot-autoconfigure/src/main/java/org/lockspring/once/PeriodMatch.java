@@ -11,7 +11,7 @@ import java.time.temporal.ChronoField;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.internal.RunPeriods;
 
 /**

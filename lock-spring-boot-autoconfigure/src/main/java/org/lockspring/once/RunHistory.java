@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 
-import org.lockspring.backend.RivalSearch;
-import org.lockspring.backend.RunStore;
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.RivalSearch;
+import org.lockspring.backend.internal.RunStore;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.internal.RunPeriods;
 
 /**

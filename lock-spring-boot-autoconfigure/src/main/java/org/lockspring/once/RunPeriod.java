@@ -6,7 +6,7 @@ import java.time.OffsetDateTime;
 
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.StoredRun;
 
 /**
  * A period in which work is done once. Both times are in the time zone of the schedule,

@@ -14,10 +14,11 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.assumption.LockMistakes;
-import org.lockspring.backend.RunStore;
+import org.lockspring.backend.internal.RunStore;
 import org.lockspring.once.CurrentRun;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.RunPeriod;
+
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;

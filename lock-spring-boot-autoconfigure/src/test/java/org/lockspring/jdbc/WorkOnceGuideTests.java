@@ -15,7 +15,7 @@ import org.lockspring.LockRun.Outcome;
 import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
-import org.lockspring.backend.RunStore;
+import org.lockspring.backend.internal.RunStore;
 import org.lockspring.once.LockRuns;
 
 import org.springframework.beans.factory.annotation.Autowired;

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.internal.RunPeriods;
 
 /**

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.backend.RivalSearch;
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.RivalSearch;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.internal.RunPeriods;
 
 import org.springframework.boot.test.system.CapturedOutput;

@@ -20,10 +20,10 @@ import java.util.stream.IntStream;
 import org.lockspring.LockLease;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
-import org.lockspring.backend.RivalSearch;
-import org.lockspring.backend.RunStore;
-import org.lockspring.backend.StoredRun;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.backend.internal.RivalSearch;
+import org.lockspring.backend.internal.RunStore;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.core.internal.section.MethodCallback;
 
 import org.springframework.util.ClassUtils;

@@ -7,8 +7,6 @@ import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-import org.lockspring.backend.RunStore;
-
 /**
  * Creates the full name of a lock, {@code namespace:{key}}. Different keys and namespaces
  * always have different names, since special characters are escaped with {@code %} and

@@ -8,7 +8,7 @@ import java.time.ZoneOffset;
 import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.backend.StoredRun;
+import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.RunPeriod;
 
 import org.springframework.format.annotation.DurationFormat;

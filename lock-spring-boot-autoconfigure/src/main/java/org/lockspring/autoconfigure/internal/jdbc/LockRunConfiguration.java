@@ -4,7 +4,7 @@ import java.util.Set;
 
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.OnGuardedDataSource;
-import org.lockspring.backend.RunStore;
+import org.lockspring.backend.internal.RunStore;
 import org.lockspring.core.LockSettings;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;

@@ -1,4 +1,4 @@
-package org.lockspring.backend;
+package org.lockspring.backend.internal;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -13,7 +13,6 @@ import org.lockspring.LockRun;
  * @param run the run, whose key is the full name of its lock
  * @param offset the offset from UTC with which its period began in the time zone of its
  * schedule, which determines the calendar day; {@code null} if it is unknown
- * @since 0.1.0
  */
 public record StoredRun(LockRun run, @Nullable ZoneOffset offset) {
 

@@ -1,4 +1,4 @@
-package org.lockspring.backend;
+package org.lockspring.backend.internal;
 
 import java.time.Instant;
 import java.util.List;
@@ -14,7 +14,6 @@ import org.lockspring.LockRun;
  * @param before as for {@link RunStore#latestPeriods}
  * @param limit as for {@link RunStore#latestPeriods}
  * @param choice receives the result of that method, and returns the rival or {@code null}
- * @since 0.1.0
  */
 public record RivalSearch(Instant before, int limit, Function<List<StoredRun>, @Nullable LockRun> choice) {
 
