@@ -8,6 +8,7 @@ import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.internal.section.MethodCallback;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.once.internal.DeniableWork;
+import org.lockspring.once.internal.RunScope;
 
 /**
  * The work of one run.
@@ -19,7 +20,16 @@ record RunWork<T extends @Nullable Object>(@Nullable RunPeriod period, MethodCal
 
 	@Override
 	public T run(List<FencingToken> tokens) throws Throwable {
-		return CurrentRun.serve(this.period, this.callback, this.lease);
+		RunScope outer = RunScope.current();
+		if (this.period != null) {
+			outer.withPeriod(this.period).bind();
+		}
+		try {
+			return this.callback.doWithLock(this.lease);
+		}
+		finally {
+			outer.bind();
+		}
 	}
 
 	@Override

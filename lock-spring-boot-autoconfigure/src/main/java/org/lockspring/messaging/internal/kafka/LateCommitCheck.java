@@ -6,7 +6,7 @@ import org.apache.kafka.clients.producer.Producer;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.once.internal.CurrentOnce;
+import org.lockspring.once.internal.RunScope;
 
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.kafka.core.ProducerFactory;
@@ -45,7 +45,7 @@ public final class LateCommitCheck implements MethodInterceptor {
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
 		String operation = invocation.getMethod().getName();
-		Object method = CurrentOnce.method();
+		Object method = RunScope.current().method();
 		if (operation.equals("beginTransaction")) {
 			this.nested = TransactionSynchronizationManager.hasResource(this.factory);
 		}

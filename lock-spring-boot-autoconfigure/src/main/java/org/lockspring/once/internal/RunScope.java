@@ -1,0 +1,42 @@
+package org.lockspring.once.internal;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.once.RunPeriod;
+
+/**
+ * What the {@code once} methods on a thread are doing. A nested call inherits the part
+ * that it does not replace.
+ *
+ * @param period the period that the innermost periodic method serves
+ * @param method names the innermost method whose commit will record its work as done
+ */
+public record RunScope(@Nullable RunPeriod period, @Nullable Object method) {
+
+	private static final RunScope NONE = new RunScope(null, null);
+
+	private static final ThreadLocal<@Nullable RunScope> current = new ThreadLocal<>();
+
+	public static RunScope current() {
+		RunScope scope = current.get();
+		return (scope != null) ? scope : NONE;
+	}
+
+	public RunScope withPeriod(RunPeriod period) {
+		return new RunScope(period, this.method);
+	}
+
+	public RunScope withMethod(Object method) {
+		return new RunScope(this.period, method);
+	}
+
+	/** Make this the scope of the thread. The caller must restore the outer one. */
+	public void bind() {
+		if (this.period != null || this.method != null) {
+			current.set(this);
+		}
+		else {
+			current.remove();
+		}
+	}
+
+}
