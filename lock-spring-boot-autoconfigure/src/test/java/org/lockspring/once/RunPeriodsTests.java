@@ -30,7 +30,7 @@ class RunPeriodsTests {
 			"0 0 0 29 2 *, 2026-03-02T06:00:00Z, 2024-02-29T00:00:00Z",
 			"@monthly, 2026-05-31T23:59:00Z, 2026-05-01T00:00:00Z" })
 	void periodBeginsWithTheLastTick(String text, Instant time, String period) {
-		assertThat(RunPeriods.parse(text, ZoneOffset.UTC).containing(time).name()).isEqualTo(period);
+		assertThat(RunPeriods.name(RunPeriods.parse(text, ZoneOffset.UTC).containing(time))).isEqualTo(period);
 	}
 
 	@ParameterizedTest
@@ -49,8 +49,10 @@ class RunPeriodsTests {
 	@ValueSource(strings = { "0 0 * * * *", "@hourly", "0 0 0-23 * * SUN", "0 0 */1 * * *" })
 	void everyHourIsAPeriodOfItsOwnWhenSummerTimeEnds(String cron) {
 		RunPeriods hourly = RunPeriods.parse(cron, BERLIN);
-		assertThat(hourly.containing(Instant.parse("2026-10-25T00:30:00Z")).name()).isEqualTo("2026-10-25T00:00:00Z");
-		assertThat(hourly.containing(Instant.parse("2026-10-25T01:30:00Z")).name()).isEqualTo("2026-10-25T01:00:00Z");
+		assertThat(RunPeriods.name(hourly.containing(Instant.parse("2026-10-25T00:30:00Z"))))
+			.isEqualTo("2026-10-25T00:00:00Z");
+		assertThat(RunPeriods.name(hourly.containing(Instant.parse("2026-10-25T01:30:00Z"))))
+			.isEqualTo("2026-10-25T01:00:00Z");
 	}
 
 	@Test

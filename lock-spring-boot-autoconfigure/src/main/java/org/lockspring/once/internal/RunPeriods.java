@@ -8,6 +8,8 @@ import java.time.ZoneOffset;
 import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRun;
+import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.RunPeriod;
 
@@ -126,6 +128,22 @@ public final class RunPeriods {
 	public boolean hasPeriodOf(StoredRun run) {
 		RunPeriod period = containing(run.begin());
 		return period.begin().toInstant().equals(run.begin()) && period.end().toInstant().equals(run.end());
+	}
+
+	/** Return a period's part of the primary key. */
+	public static String name(RunPeriod period) {
+		return period.begin().toInstant().toString();
+	}
+
+	static Duration length(RunPeriod period) {
+		return Duration.between(period.begin(), period.end());
+	}
+
+	/** Return a run in a period that has not ended. */
+	static StoredRun run(RunPeriod period, String lock, Outcome outcome, String instance, Instant start) {
+		return new StoredRun(
+				new LockRun(lock, name(period), period.end().toInstant(), outcome, instance, start, Duration.ZERO),
+				period.begin().getOffset());
 	}
 
 }

@@ -21,7 +21,7 @@ public record RunScope(@Nullable RunPeriod period, @Nullable Object method) {
 		return (scope != null) ? scope : NONE;
 	}
 
-	public RunScope withPeriod(RunPeriod period) {
+	RunScope withPeriod(RunPeriod period) {
 		return new RunScope(period, this.method);
 	}
 

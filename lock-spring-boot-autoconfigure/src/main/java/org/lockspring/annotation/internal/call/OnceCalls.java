@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.internal.Memo;
-import org.lockspring.once.LockRuns;
+import org.lockspring.once.internal.OnceRuns;
 import org.lockspring.once.internal.RunDatabase;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -14,23 +14,23 @@ import org.springframework.beans.factory.ObjectProvider;
 /** What all {@linkplain OnceCall calls with once} share. */
 final class OnceCalls {
 
-	private final Supplier<LockRuns> runs;
+	private final Supplier<OnceRuns> runs;
 
-	private final ObjectProvider<LockRuns> available;
+	private final ObjectProvider<OnceRuns> available;
 
 	OnceCalls(BeanFactory beanFactory) {
-		this.runs = Memo.of(() -> beanFactory.getBean(LockRuns.class));
-		this.available = beanFactory.getBeanProvider(LockRuns.class);
+		this.runs = Memo.of(() -> beanFactory.getBean(OnceRuns.class));
+		this.available = beanFactory.getBeanProvider(OnceRuns.class);
 	}
 
-	LockRuns runs() {
+	OnceRuns runs() {
 		return this.runs.get();
 	}
 
 	/** Return the one database that a method connects to; {@code null} if unsure. */
 	@Nullable RunDatabase onlyDatabase(LockedMethod method) {
-		LockRuns known = method.isOnce() ? runs() : this.available.getIfUnique();
-		RunDatabase database = RunDatabase.of(known);
+		OnceRuns known = method.isOnce() ? runs() : this.available.getIfUnique();
+		RunDatabase database = (known != null) ? known.database() : null;
 		return (database == null || database.mayRoute(method.method(), method.type())) ? null : database;
 	}
 

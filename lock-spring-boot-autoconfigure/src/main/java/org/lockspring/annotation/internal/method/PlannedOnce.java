@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.once.OnceJob;
+import org.lockspring.once.internal.OnceJob;
 import org.lockspring.once.internal.RunPeriods;
 
 import org.springframework.core.annotation.MergedAnnotations;

@@ -8,6 +8,8 @@ import org.lockspring.backend.internal.RunStore;
 import org.lockspring.core.LockSettings;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;
+import org.lockspring.once.internal.OnceRuns;
+import org.lockspring.once.internal.RunDatabase;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -56,8 +58,16 @@ public class LockRunConfiguration implements AopInfrastructureBean {
 	@Bean
 	@Lazy
 	@ConditionalOnMissingBean
-	LockRuns distributedLockRuns(RunStore store, LockSettings settings, SharingProperties sharing) {
-		return new LockRuns(store, settings, sharing.otherNamespaces());
+	LockRuns distributedLockRuns(RunStore store, LockSettings settings) {
+		return new LockRuns(store, settings);
+	}
+
+	@Bean
+	@Lazy
+	@ConditionalOnMissingBean
+	OnceRuns distributedLockOnceRuns(RunStore store, LockSettings settings, SharingProperties sharing) {
+		RunDatabase database = (store instanceof JdbcRunStore jdbc) ? jdbc.database() : null;
+		return new OnceRuns(store, database, settings, sharing.otherNamespaces());
 	}
 
 	/**

@@ -45,7 +45,8 @@ import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.once.LockRuns;
-import org.lockspring.once.OnceJob;
+import org.lockspring.once.internal.OnceJob;
+import org.lockspring.once.internal.OnceRuns;
 import org.lockspring.once.internal.RunPeriods;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.TestJvm;
@@ -338,10 +339,11 @@ abstract class WorkOnceContract {
 			store.add(new LockRun(name, "forever", null, Outcome.COMMITTED, "old", store.now(), Duration.ZERO));
 		}
 		OnceJob refunds = new OnceJob("refund:{}", RunPeriods.parse("forever", ZoneOffset.UTC), true, false);
-		assertThat(runs().formerNamespaces(refunds)).containsExactly("Shop", "a:b", "\u00e4");
+		assertThat(instance("second").getBean(OnceRuns.class).formerNamespaces(refunds)).containsExactly("Shop", "a:b",
+				"\u00e4");
 		store
 			.add(new LockRun("jobs:{refund:4}", "forever", null, Outcome.COMMITTED, "new", store.now(), Duration.ZERO));
-		assertThat(runs().formerNamespaces(refunds)).isEmpty();
+		assertThat(instance("second").getBean(OnceRuns.class).formerNamespaces(refunds)).isEmpty();
 	}
 
 	@Test
@@ -450,8 +452,8 @@ abstract class WorkOnceContract {
 		store.add(new LockRun("jobs:{nightly}", old.toString(), old.plus(1, ChronoUnit.DAYS), Outcome.COMMITTED,
 				"first", old, Duration.ZERO));
 		for (String instance : List.of("first", "second")) {
-			instance(instance).getBean(LockRuns.class).watch("nightly", new OnceJob("nightly", daily, true, false));
-			instance(instance).getBean(LockRuns.class).watch("new job", new OnceJob("new job", daily, true, false));
+			instance(instance).getBean(OnceRuns.class).watch("nightly", new OnceJob("nightly", daily, true, false));
+			instance(instance).getBean(OnceRuns.class).watch("new job", new OnceJob("new job", daily, true, false));
 		}
 		await().untilAsserted(() -> assertThat(output).contains("The scheduled work of lock 'nightly' was not done"));
 		assertThat(lastRun("nightly").outcome()).isEqualTo(Outcome.MISSED);

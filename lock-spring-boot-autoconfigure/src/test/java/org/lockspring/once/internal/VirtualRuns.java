@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -25,6 +25,8 @@ import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.core.internal.section.MethodCallback;
+import org.lockspring.once.CurrentRun;
+import org.lockspring.once.RunPeriod;
 
 import org.springframework.util.ClassUtils;
 
@@ -42,9 +44,9 @@ class VirtualRuns implements RunStore {
 	}
 
 	/** Start an instance whose waits advance the clock. */
-	LockRuns start() {
+	OnceRuns start() {
 		Instant start = this.time;
-		return new LockRuns(this, "jobs", "instance", Set.of(), new Stopwatch() {
+		return new OnceRuns(this, null, "jobs", "instance", Set.of(), new Stopwatch() {
 
 			@Override
 			public Duration elapsed() {
@@ -68,7 +70,7 @@ class VirtualRuns implements RunStore {
 	 * @return the period that the call has served or has failed in; {@code null} if it
 	 * was skipped
 	 */
-	static RunPeriod call(LockRuns runs, OnceJob job, boolean fails) {
+	static RunPeriod call(OnceRuns runs, OnceJob job, boolean fails) {
 		LockLease lease = (LockLease) Proxy.newProxyInstance(LockLease.class.getClassLoader(),
 				new Class<?>[] { LockLease.class }, (proxy, method, args) -> job.name());
 		AtomicReference<RunPeriod> served = new AtomicReference<>();

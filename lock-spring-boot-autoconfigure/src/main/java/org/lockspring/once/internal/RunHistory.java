@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -11,7 +11,7 @@ import java.util.function.BiPredicate;
 import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
-import org.lockspring.once.internal.RunPeriods;
+import org.lockspring.once.RunPeriod;
 
 /**
  * Tells which periods of a job are settled: done, begun for good, or missed.
@@ -77,7 +77,7 @@ final class RunHistory {
 	private RivalSearch search(OnceJob job, RunPeriod period, BiPredicate<StoredRun, RunPeriod> counts) {
 		return new RivalSearch(limit(job, period), LATEST,
 				(runs) -> runs.stream()
-					.filter((stored) -> stored.run().period().equals(period.name())
+					.filter((stored) -> stored.run().period().equals(RunPeriods.name(period))
 							|| (isOwn(stored, job) && counts.test(stored, PeriodMatch.of(stored, job.periods()))))
 					.map(StoredRun::run)
 					.findFirst()

@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.util.List;
 
@@ -7,8 +7,7 @@ import org.lockspring.LockLease;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.internal.section.MethodCallback;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.once.internal.DeniableWork;
-import org.lockspring.once.internal.RunScope;
+import org.lockspring.once.RunPeriod;
 
 /**
  * The work of one run.

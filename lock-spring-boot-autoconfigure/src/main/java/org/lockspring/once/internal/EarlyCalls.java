@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -6,6 +6,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+
+import org.lockspring.once.RunPeriod;
 
 /**
  * Recognizes calls that are meant for the next tick. Clocks differ, so a scheduler may
@@ -27,8 +29,9 @@ final class EarlyCalls {
 	/** Note a call, and return how long it must wait for its tick; zero if it is due. */
 	synchronized Duration waitTime(OnceJob job, RunPeriod period, Instant now) {
 		Instant before = this.previous.get(job.name());
-		Duration interval = (before != null) ? Duration.between(before, now).abs() : period.length();
-		Duration margin = Collections.min(List.of(MAX_EARLY, period.length().dividedBy(4), interval.dividedBy(4)));
+		Duration interval = (before != null) ? Duration.between(before, now).abs() : RunPeriods.length(period);
+		Duration margin = Collections
+			.min(List.of(MAX_EARLY, RunPeriods.length(period).dividedBy(4), interval.dividedBy(4)));
 		Duration left = Duration.between(now, period.end().toInstant());
 		if (left.compareTo(margin) <= 0) {
 			// Not noted, so that the scheduler's calls for other keys wait too

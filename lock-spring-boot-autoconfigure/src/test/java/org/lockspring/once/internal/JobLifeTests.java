@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +16,8 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.StoredRun;
-import org.lockspring.once.internal.RunPeriods;
+import org.lockspring.once.CurrentRun;
+import org.lockspring.once.RunPeriod;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -37,15 +38,15 @@ class JobLifeTests {
 		return Instant.parse(text + ":00Z");
 	}
 
-	private LockRuns start(String time, OnceJob job) {
+	private OnceRuns start(String time, OnceJob job) {
 		this.store.time = time(time);
-		LockRuns runs = this.store.start();
+		OnceRuns runs = this.store.start();
 		runs.declare(job);
 		return runs;
 	}
 
 	/** Call every half hour, and return the times of the first runs. */
-	private List<String> poll(LockRuns runs, OnceJob job, int count) {
+	private List<String> poll(OnceRuns runs, OnceJob job, int count) {
 		List<String> commits = new ArrayList<>();
 		for (int call = 0; call < 40_000 && commits.size() < count; call++) {
 			if (VirtualRuns.call(runs, job, false) != null) {
@@ -88,7 +89,7 @@ class JobLifeTests {
 		OnceJob old = job(before, zoneBefore);
 		assertThat(poll(start(lastRun, old), old, 1)).containsExactly(lastRun);
 		OnceJob job = job(after, zoneAfter);
-		LockRuns runs = start(change, job);
+		OnceRuns runs = start(change, job);
 		MissedPeriods watcher = runs.missedPeriods("job", job);
 		watcher.check();
 		assertThat(poll(runs, job, 1)).containsExactly(nextRun);
@@ -152,7 +153,7 @@ class JobLifeTests {
 	@Test
 	void pollBeforeTheTickNeitherRunsNorWaits() {
 		OnceJob job = job("@monthly", "UTC");
-		LockRuns runs = start("2026-05-31T23:58", job);
+		OnceRuns runs = start("2026-05-31T23:58", job);
 		assertThat(VirtualRuns.call(runs, job, false).begin()).hasToString("2026-05-01T00:00Z");
 		this.store.time = Instant.parse("2026-05-31T23:59:00.005Z");
 		assertThat(VirtualRuns.call(runs, job, false)).isNull();
@@ -165,7 +166,7 @@ class JobLifeTests {
 	@Test
 	void singleEarlyCallServesTheTickThatItIsMeantFor() {
 		OnceJob job = job("@monthly", "UTC");
-		LockRuns runs = start("2026-05-31T23:59", job);
+		OnceRuns runs = start("2026-05-31T23:59", job);
 		assertThat(VirtualRuns.call(runs, job, false).begin()).hasToString("2026-06-01T00:00Z");
 		assertThat(this.store.time).isEqualTo("2026-06-01T00:00:00Z");
 		assertThatIllegalStateException().isThrownBy(CurrentRun::period);
@@ -190,7 +191,7 @@ class JobLifeTests {
 	void runOfAnotherMethodWithTheSameKeyIsNoRunOfAnOldSchedule() {
 		OnceJob daily = job("0 0 6 * * *", "UTC");
 		OnceJob monthly = job("0 0 7 1 * *", "UTC");
-		LockRuns runs = start("2026-02-01T06:00", daily);
+		OnceRuns runs = start("2026-02-01T06:00", daily);
 		runs.declare(monthly);
 		assertThat(VirtualRuns.call(runs, daily, false)).isNotNull();
 		this.store.time = time("2026-02-01T07:00");
@@ -200,7 +201,7 @@ class JobLifeTests {
 	@Test
 	void firstPeriodIsMissedOnlyIfTheJobWasTriedInIt() {
 		OnceJob job = job("@daily", "UTC");
-		LockRuns runs = start("2026-01-05T09:00", job);
+		OnceRuns runs = start("2026-01-05T09:00", job);
 		MissedPeriods watcher = runs.missedPeriods("job", job);
 		watcher.check();
 		this.store.time = time("2026-01-06T00:00");

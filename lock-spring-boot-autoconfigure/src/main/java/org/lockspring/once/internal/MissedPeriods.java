@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -19,7 +19,7 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
-import org.lockspring.once.internal.RunPeriods;
+import org.lockspring.once.RunPeriod;
 
 /**
  * Records each period of one scheduled job that has ended without a run. Every instance
@@ -137,7 +137,7 @@ final class MissedPeriods {
 	}
 
 	private static boolean follows(RunPeriod period, Map<RunPeriod, Instant> settled) {
-		Instant middle = period.begin().toInstant().plus(period.length().dividedBy(2));
+		Instant middle = period.begin().toInstant().plus(RunPeriods.length(period).dividedBy(2));
 		return settled.entrySet()
 			.stream()
 			.filter((run) -> run.getKey().begin().isBefore(period.begin()))
@@ -154,7 +154,7 @@ final class MissedPeriods {
 		List<RunPeriod> missed = new ArrayList<>();
 		boolean last = false;
 		for (RunPeriod period : periods) {
-			LockRun other = this.store.add(period.run(this.name, Outcome.MISSED, this.instance, now),
+			LockRun other = this.store.add(RunPeriods.run(period, this.name, Outcome.MISSED, this.instance, now),
 					this.history.settling(this.job, period));
 			if (other == null || other.outcome() == Outcome.MISSED) {
 				missed.add(period);
@@ -178,8 +178,8 @@ final class MissedPeriods {
 			.orElse("No earlier run is known");
 		logger.warn(("The scheduled work of lock %s was not done in %s from %s to %s. %s. Check whether the scheduler "
 				+ "of an instance runs, and whether the work fails")
-			.formatted(this.description, (missed.size() == 1) ? "the period" : missed.size() + " periods", first.name(),
-					missed.get(missed.size() - 1).end().toInstant(), last));
+			.formatted(this.description, (missed.size() == 1) ? "the period" : missed.size() + " periods",
+					RunPeriods.name(first), missed.get(missed.size() - 1).end().toInstant(), last));
 	}
 
 }

@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.DayOfWeek;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 import org.lockspring.backend.internal.StoredRun;
-import org.lockspring.once.internal.RunPeriods;
+import org.lockspring.once.RunPeriod;
 
 /**
  * Decides which period of the present schedule a stored run counts for. The run may stem
@@ -50,7 +50,7 @@ final class PeriodMatch {
 		if (around.begin().toInstant().equals(begin)) {
 			return around;
 		}
-		Duration span = min(Duration.between(begin, stored.end()), around.length());
+		Duration span = min(Duration.between(begin, stored.end()), RunPeriods.length(around));
 		ZoneOffset offset = stored.offset();
 		if (offset == null) {
 			// Without the run's zone, its calendar day is uncertain

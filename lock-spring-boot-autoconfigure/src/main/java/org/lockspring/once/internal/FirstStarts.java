@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -10,7 +10,6 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredNames;
-import org.lockspring.once.internal.RunPeriods;
 
 /**
  * Remembers when an instance with a job has started for the first time. The start of this

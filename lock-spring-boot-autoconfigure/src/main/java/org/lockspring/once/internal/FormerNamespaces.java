@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.util.ArrayList;
 import java.util.List;

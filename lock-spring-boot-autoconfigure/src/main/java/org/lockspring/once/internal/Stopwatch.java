@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 

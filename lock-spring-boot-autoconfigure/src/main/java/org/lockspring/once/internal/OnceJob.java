@@ -1,6 +1,4 @@
-package org.lockspring.once;
-
-import org.lockspring.once.internal.RunPeriods;
+package org.lockspring.once.internal;
 
 /**
  * How the work of one method is done once.
@@ -11,7 +9,6 @@ import org.lockspring.once.internal.RunPeriods;
  * @param repeatFailed whether a run that has failed or crashed is repeated
  * @param fromNextTick whether the period is left out in which an instance with the job
  * starts for the first time
- * @since 0.1.0
  */
 public record OnceJob(String name, RunPeriods periods, boolean repeatFailed, boolean fromNextTick) {
 

@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Instant;
 import java.time.LocalDate;
@@ -9,8 +9,6 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Random;
-
-import org.lockspring.once.internal.RunPeriods;
 
 /**
  * A schedule with one tick in each hour, day, week or month. It numbers these units, and

@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.StoredRun;
-import org.lockspring.once.internal.RunPeriods;
+import org.lockspring.once.RunPeriod;
 
 /**
  * The life of an application with one job on a virtual calendar: deployments that change
@@ -193,7 +193,7 @@ final class CalendarModel {
 
 		private final boolean polls = CalendarModel.this.random.nextBoolean();
 
-		private LockRuns runs;
+		private OnceRuns runs;
 
 		private boolean stopped;
 

@@ -1,4 +1,4 @@
-package org.lockspring.once;
+package org.lockspring.once.internal;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -16,7 +16,6 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.StoredRun;
-import org.lockspring.once.internal.RunPeriods;
 import org.lockspring.testing.Repetitions;
 import org.slf4j.LoggerFactory;
 
