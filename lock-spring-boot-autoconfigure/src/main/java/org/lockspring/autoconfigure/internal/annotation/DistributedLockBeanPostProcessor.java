@@ -13,6 +13,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.DistributedLockAspect;
 import org.lockspring.annotation.internal.call.AdviceChain;
 import org.lockspring.annotation.internal.call.LockInterceptor;
+import org.lockspring.annotation.internal.call.Weaving;
 import org.lockspring.annotation.internal.method.LockDeclarations;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.messaging.internal.ListenerCalls;
@@ -85,7 +86,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans),
 				new ListenerCalls(Reporter.of(beans)));
 		if (this.mode == AdviceMode.ASPECTJ) {
-			DistributedLockAspect.connect(this.interceptor);
+			Weaving.connect(this.interceptor);
 			return;
 		}
 		StaticMethodMatcherPointcutAdvisor advisor = new StaticMethodMatcherPointcutAdvisor(this.interceptor) {
@@ -120,7 +121,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	@Override
 	public void destroy() {
 		if (this.mode == AdviceMode.ASPECTJ) {
-			DistributedLockAspect.disconnect(this.interceptor);
+			Weaving.disconnect(this.interceptor);
 		}
 	}
 
