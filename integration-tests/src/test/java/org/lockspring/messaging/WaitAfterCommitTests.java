@@ -62,7 +62,9 @@ class WaitAfterCommitTests {
 		};
 		steps.publish(all);
 		assertThat(waiting).as("outside a listener").isEmpty();
-		new ListenerGuards(new Reporter(), (key) -> false).create("queue", Error.class, () -> true).begin(List.of());
+		new ListenerGuards(new Reporter(), (key) -> false).create("queue", Error.class, () -> true)
+			.open(this)
+			.begin(List.of());
 		all.run();
 		assertThat(waiting).as("before a commit").isEmpty();
 		steps.publish(all);

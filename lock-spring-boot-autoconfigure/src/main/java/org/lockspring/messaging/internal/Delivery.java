@@ -28,7 +28,7 @@ public final class Delivery extends TransactionWatcher {
 
 	private final ManualSettlements settlements;
 
-	/** How many deliveries in a row locks have ended on this thread before. */
+	/** How many deliveries in a row locks have ended for its consumer before. */
 	private final int streak;
 
 	private final Map<String, Run> runs = new HashMap<>();

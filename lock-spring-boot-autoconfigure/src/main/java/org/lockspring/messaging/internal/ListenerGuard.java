@@ -2,10 +2,12 @@ package org.lockspring.messaging.internal;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -13,11 +15,11 @@ import org.lockspring.internal.report.Risk;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Decides what becomes of the messages of one listener that a lock has ended. Each thread
- * of the container calls {@link #begin} and {@link #end} around the listener, and then
- * asks about that delivery.
+ * Decides what becomes of the messages of one consumer that a lock has ended. The
+ * consumer calls {@link #begin} and {@link #end} around the listener, and then asks about
+ * that delivery.
  */
-public final class ListenerGuard {
+public final class ListenerGuard implements AutoCloseable {
 
 	private static final Log logger = LogFactory.getLog(ListenerGuard.class);
 
@@ -34,17 +36,25 @@ public final class ListenerGuard {
 
 	private final Reporter reporter;
 
-	private final UnfinishedRuns unfinished = new UnfinishedRuns();
+	private final UnfinishedRuns unfinished;
 
-	/** A thread's last delivery, unless it has succeeded. */
-	@SuppressWarnings("ThreadLocalUsage") // a thread may serve several containers
-	private final ThreadLocal<Delivery> last = new ThreadLocal<>();
+	private final IntConsumer keepStreak;
 
-	ListenerGuard(String sources, Class<? extends Throwable> wrapper, RefusalPause pause, Reporter reporter) {
+	/** How many deliveries in a row locks have ended, counting one that still runs. */
+	private int streak;
+
+	/** The last delivery, unless it has succeeded. */
+	private volatile @Nullable Delivery last;
+
+	ListenerGuard(String sources, Class<? extends Throwable> wrapper, RefusalPause pause, Reporter reporter,
+			UnfinishedRuns unfinished, int streak, IntConsumer keepStreak) {
 		this.sources = sources;
 		this.wrapper = wrapper;
 		this.pause = pause;
 		this.reporter = reporter;
+		this.unfinished = unfinished;
+		this.streak = streak;
+		this.keepStreak = keepStreak;
 	}
 
 	/**
@@ -54,9 +64,8 @@ public final class ListenerGuard {
 	 * themselves
 	 */
 	public Delivery begin(List<Class<?>> acknowledgers) {
-		Delivery before = this.last.get();
-		Delivery delivery = new Delivery(this.unfinished, acknowledgers, (before != null) ? before.streak() + 1 : 0);
-		this.last.set(delivery);
+		Delivery delivery = new Delivery(this.unfinished, acknowledgers, this.streak++);
+		this.last = delivery;
 		delivery.bind();
 		return delivery;
 	}
@@ -88,7 +97,16 @@ public final class ListenerGuard {
 
 	private void forget() {
 		Delivery.unbind();
-		this.last.remove();
+		this.last = null;
+		this.streak = 0;
+	}
+
+	/** Leave the streak to the consumer's next guard. */
+	@Override
+	public void close() {
+		if (this.streak > 0) {
+			this.keepStreak.accept(this.streak);
+		}
 	}
 
 	/** Return whether {@link #judge} may keep a failure from the ordinary path. */
@@ -267,7 +285,7 @@ public final class ListenerGuard {
 
 	/** A container can also fail outside its listener, as when it commits. */
 	private Delivery delivery() {
-		Delivery delivery = this.last.get();
+		Delivery delivery = this.last;
 		return (delivery != null) ? delivery : new Delivery(this.unfinished, List.of(), QUIET_PAUSES - 1);
 	}
 

@@ -19,8 +19,8 @@ public record ListenerGuards(Reporter reporter, Predicate<String> held) {
 	 * @param wrapper the type in which it wraps the exceptions of its listener
 	 * @param running whether it still accepts messages
 	 */
-	public ListenerGuard create(String sources, Class<? extends Throwable> wrapper, BooleanSupplier running) {
-		return new ListenerGuard(sources, wrapper, new RefusalPause(running, this.held, RefusalPause::sleep),
+	public ContainerGuard create(String sources, Class<? extends Throwable> wrapper, BooleanSupplier running) {
+		return new ContainerGuard(sources, wrapper, new RefusalPause(running, this.held, RefusalPause::sleep),
 				this.reporter);
 	}
 

@@ -15,12 +15,14 @@ import jakarta.jms.StreamMessage;
 import jakarta.jms.TextMessage;
 import jakarta.jms.TopicSession;
 import org.lockspring.internal.PrivateMember;
+import org.lockspring.messaging.internal.ContainerGuard;
 import org.lockspring.messaging.internal.ListenerGuard;
 import org.lockspring.messaging.internal.ListenerGuards;
 import org.lockspring.messaging.internal.Verdict;
 
 import org.springframework.jms.JmsException;
 import org.springframework.jms.listener.AbstractMessageListenerContainer;
+import org.springframework.jms.listener.DefaultMessageListenerContainer;
 import org.springframework.jms.listener.SessionAwareMessageListener;
 import org.springframework.jms.listener.adapter.MessagingMessageListenerAdapter;
 import org.springframework.messaging.handler.HandlerMethod;
@@ -42,7 +44,7 @@ public final class GuardedJmsListener implements SessionAwareMessageListener<Mes
 
 	private final AbstractMessageListenerContainer container;
 
-	private final ListenerGuard guard;
+	private final ContainerGuard guard;
 
 	/** Nobody sees what it does with a session that it receives as an argument. */
 	private final boolean takesSession;
@@ -74,23 +76,32 @@ public final class GuardedJmsListener implements SessionAwareMessageListener<Mes
 
 	@Override
 	public void onMessage(Message message, Session session) throws JMSException {
+		// Without its cache, a container has a new session for each message
+		boolean uncached = this.container instanceof DefaultMessageListenerContainer polling
+				&& polling.getCacheLevel() < DefaultMessageListenerContainer.CACHE_SESSION;
+		try (ListenerGuard guard = this.guard.open(uncached ? this.container : session)) {
+			deliver(message, session, guard);
+		}
+	}
+
+	private void deliver(Message message, Session session, ListenerGuard guard) throws JMSException {
 		boolean transacted = session.getTransacted();
 		boolean manual = !transacted && session.getAcknowledgeMode() != Session.AUTO_ACKNOWLEDGE
 				&& session.getAcknowledgeMode() != Session.DUPS_OK_ACKNOWLEDGE;
 		while (true) {
 			SessionUse use = new SessionUse(this.container.getConnectionFactory(), session);
-			this.guard.begin(manual ? MESSAGES_AND_SESSIONS : transacted ? SESSIONS : List.of());
+			guard.begin(manual ? MESSAGES_AND_SESSIONS : transacted ? SESSIONS : List.of());
 			try (use) {
 				this.listener.onMessage(message, session);
-				if (this.guard.end() && manual) {
+				if (guard.end() && manual) {
 					message.acknowledge();
 				}
 				return;
 			}
 			catch (JMSException | RuntimeException | Error ex) {
-				this.guard.end(ex);
-				boolean mustRollBack = this.guard.claims(ex) && (use.isPossible() || (this.takesSession && transacted));
-				Verdict verdict = this.guard.judge(ex, 1, mustRollBack);
+				guard.end(ex);
+				boolean mustRollBack = guard.claims(ex) && (use.isPossible() || (this.takesSession && transacted));
+				Verdict verdict = guard.judge(ex, 1, mustRollBack);
 				if (verdict == Verdict.ACKNOWLEDGE) {
 					if (manual) {
 						message.acknowledge();
@@ -98,13 +109,13 @@ public final class GuardedJmsListener implements SessionAwareMessageListener<Mes
 					return;
 				}
 				boolean repeats = verdict == Verdict.REPEAT;
-				boolean stopped = this.guard.claims(ex) && !this.guard.pause(ex, repeats && mustRollBack);
+				boolean stopped = guard.claims(ex) && !guard.pause(ex, repeats && mustRollBack);
 				if (!repeats || mustRollBack) {
 					throw ex;
 				}
 				if (stopped) {
 					if (!manual && !transacted) {
-						this.guard.abandon(ex);
+						guard.abandon(ex);
 					}
 					throw ex;
 				}

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.messaging.internal.ListenerGuard;
+import org.lockspring.messaging.internal.ContainerGuard;
 import org.lockspring.messaging.internal.ListenerGuards;
 
 import org.springframework.kafka.KafkaException;
@@ -33,19 +33,19 @@ public final class KafkaContainers {
 		DefaultAfterRollbackProcessor<? super K, ? super V> former = transactional
 				? defaultProcessor(container, guards.reporter()) : null;
 		boolean ownHandling = container.getCommonErrorHandler() != null || (transactional && former == null);
-		ListenerGuard guard = guards.create(topics(container), KafkaException.class, container::isRunning);
+		ContainerGuard guard = guards.create(topics(container), KafkaException.class, container::isRunning);
 		KafkaDeliveries<K, V> deliveries = new KafkaDeliveries<>(guard, properties.getAckMode(), ownHandling);
 		deliveries.addTo(container);
 		if (ownHandling) {
 			return;
 		}
 		if (former == null) {
-			container.setCommonErrorHandler(new LockErrorHandler(guard, deliveries, properties));
+			container.setCommonErrorHandler(new LockErrorHandler(deliveries, properties));
 			return;
 		}
 		@SuppressWarnings("unchecked") // it only passes records on
 		DefaultAfterRollbackProcessor<K, V> others = (DefaultAfterRollbackProcessor<K, V>) former;
-		container.setAfterRollbackProcessor(new LockRollbackProcessor<>(others, guard, deliveries,
+		container.setAfterRollbackProcessor(new LockRollbackProcessor<>(others, deliveries,
 				PrivateMember.KAFKA_INTERCEPTS_FIRST.get(container).orElse(false).equals(true)));
 	}
 

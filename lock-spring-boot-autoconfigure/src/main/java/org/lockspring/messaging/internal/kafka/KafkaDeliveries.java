@@ -12,6 +12,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.messaging.internal.ContainerGuard;
 import org.lockspring.messaging.internal.Delivery;
 import org.lockspring.messaging.internal.ListenerGuard;
 
@@ -33,20 +34,19 @@ final class KafkaDeliveries<K, V> {
 
 	private static final LogAccessor logger = new LogAccessor(KafkaDeliveries.class);
 
-	private final ListenerGuard guard;
+	private final ContainerGuard guard;
 
 	private final List<Class<?>> acknowledgers;
 
 	private final boolean ownHandling;
 
-	/** The only record that the listener gets of the batch that a thread replays. */
-	@SuppressWarnings("ThreadLocalUsage") // it belongs to one container
-	private final ThreadLocal<ConsumerRecord<?, ?>> selected = new ThreadLocal<>();
+	/** The polls whose records are being delivered, by their consumers. */
+	private final Map<Consumer<?, ?>, Poll> polls = new ConcurrentHashMap<>();
 
 	/** The last offset of each partition that needs a transaction of its own. */
 	private final Map<TopicPartition, Long> singles = new ConcurrentHashMap<>();
 
-	KafkaDeliveries(ListenerGuard guard, ContainerProperties.AckMode mode, boolean ownHandling) {
+	KafkaDeliveries(ContainerGuard guard, ContainerProperties.AckMode mode, boolean ownHandling) {
 		this.guard = guard;
 		this.acknowledgers = (mode == ContainerProperties.AckMode.MANUAL
 				|| mode == ContainerProperties.AckMode.MANUAL_IMMEDIATE) ? List.of(Acknowledgment.class) : List.of();
@@ -67,22 +67,40 @@ final class KafkaDeliveries<K, V> {
 			.orElse(batches));
 	}
 
+	/** Return the guard of the records that a consumer has polled last. */
+	ListenerGuard guard(Consumer<?, ?> consumer) {
+		return poll(consumer).guard;
+	}
+
+	private Poll poll(Consumer<?, ?> consumer) {
+		return this.polls.computeIfAbsent(consumer, (absent) -> new Poll(this.guard.open(consumer)));
+	}
+
+	private void endPoll(Consumer<?, ?> consumer) {
+		Delivery.unbind();
+		Poll poll = this.polls.remove(consumer);
+		if (poll != null) {
+			poll.guard.close();
+		}
+	}
+
 	/**
 	 * Call the listener with one record of the batch that an error handler can replay.
 	 */
-	void replay(ConsumerRecord<?, ?> record, Runnable listener) {
+	void replay(ConsumerRecord<?, ?> record, Consumer<?, ?> consumer, Runnable listener) {
+		Poll poll = poll(consumer);
 		if (!this.acknowledgers.isEmpty()) {
-			this.guard.suspect(Risk.UNPROTECTED_LISTENER,
+			poll.guard.suspect(Risk.UNPROTECTED_LISTENER,
 					"its batch has failed with a lock's exception, and is replayed record by record. "
 							+ "Spring Kafka ignores a nack during a replay, so that record would be lost",
 					"If the listener calls nack, wrap the exceptions of locks in a BatchListenerFailedException");
 		}
-		this.selected.set(record);
+		poll.selected = record;
 		try {
 			listener.run();
 		}
 		finally {
-			this.selected.remove();
+			poll.selected = null;
 		}
 	}
 
@@ -92,7 +110,7 @@ final class KafkaDeliveries<K, V> {
 	}
 
 	private @Nullable ConsumerRecords<K, V> narrow(ConsumerRecords<K, V> batch, Consumer<K, V> consumer) {
-		ConsumerRecord<?, ?> only = this.selected.get();
+		ConsumerRecord<?, ?> only = poll(consumer).selected;
 		if (only != null) {
 			return batch.records(partition(only))
 				.stream()
@@ -126,34 +144,48 @@ final class KafkaDeliveries<K, V> {
 		return new TopicPartition(record.topic(), record.partition());
 	}
 
-	private void failed(Exception failure) {
-		this.guard.end(failure);
+	private void failed(Exception failure, ListenerGuard guard) {
+		guard.end(failure);
 		if (this.ownHandling) {
-			this.guard.passOn(failure);
+			guard.passOn(failure);
 		}
+	}
+
+	/** The delivery of the records of one poll, on the thread of their consumer. */
+	private static final class Poll {
+
+		private final ListenerGuard guard;
+
+		/** The only record that the listener gets while the batch is replayed. */
+		private @Nullable ConsumerRecord<?, ?> selected;
+
+		Poll(ListenerGuard guard) {
+			this.guard = guard;
+		}
+
 	}
 
 	private final class Records implements RecordInterceptor<K, V> {
 
 		@Override
 		public ConsumerRecord<K, V> intercept(ConsumerRecord<K, V> record, Consumer<K, V> consumer) {
-			KafkaDeliveries.this.guard.begin(KafkaDeliveries.this.acknowledgers);
+			guard(consumer).begin(KafkaDeliveries.this.acknowledgers);
 			return record;
 		}
 
 		@Override
 		public void success(ConsumerRecord<K, V> record, Consumer<K, V> consumer) {
-			KafkaDeliveries.this.guard.end();
+			guard(consumer).end();
 		}
 
 		@Override
 		public void failure(ConsumerRecord<K, V> record, Exception failure, Consumer<K, V> consumer) {
-			failed(failure);
+			failed(failure, guard(consumer));
 		}
 
 		@Override
 		public void clearThreadState(Consumer<?, ?> consumer) {
-			Delivery.unbind();
+			endPoll(consumer);
 		}
 
 	}
@@ -162,23 +194,23 @@ final class KafkaDeliveries<K, V> {
 
 		@Override
 		public @Nullable ConsumerRecords<K, V> intercept(ConsumerRecords<K, V> batch, Consumer<K, V> consumer) {
-			KafkaDeliveries.this.guard.begin(KafkaDeliveries.this.acknowledgers);
+			guard(consumer).begin(KafkaDeliveries.this.acknowledgers);
 			return narrow(batch, consumer);
 		}
 
 		@Override
 		public void success(ConsumerRecords<K, V> batch, Consumer<K, V> consumer) {
-			KafkaDeliveries.this.guard.end();
+			guard(consumer).end();
 		}
 
 		@Override
 		public void failure(ConsumerRecords<K, V> batch, Exception failure, Consumer<K, V> consumer) {
-			failed(failure);
+			failed(failure, guard(consumer));
 		}
 
 		@Override
 		public void clearThreadState(Consumer<?, ?> consumer) {
-			Delivery.unbind();
+			endPoll(consumer);
 		}
 
 	}

@@ -28,8 +28,6 @@ import org.springframework.util.backoff.FixedBackOff;
  */
 final class LockErrorHandler implements CommonErrorHandler {
 
-	private final ListenerGuard guard;
-
 	private final KafkaDeliveries<?, ?> deliveries;
 
 	private final DefaultErrorHandler ordinary = new DefaultErrorHandler();
@@ -44,8 +42,7 @@ final class LockErrorHandler implements CommonErrorHandler {
 				KafkaDeliveries.partition(record), "", 0);
 	}, new FixedBackOff(0, 0));
 
-	LockErrorHandler(ListenerGuard guard, KafkaDeliveries<?, ?> deliveries, ContainerProperties properties) {
-		this.guard = guard;
+	LockErrorHandler(KafkaDeliveries<?, ?> deliveries, ContainerProperties properties) {
 		this.deliveries = deliveries;
 		// For MANUAL_IMMEDIATE. With asyncAcks, the container commits in order
 		this.acknowledging.setCommitRecovered(!properties.isAsyncAcks());
@@ -54,13 +51,13 @@ final class LockErrorHandler implements CommonErrorHandler {
 	@Override
 	public void handleRemaining(Exception failure, List<ConsumerRecord<?, ?>> records, Consumer<?, ?> consumer,
 			MessageListenerContainer container) {
-		handler(judge(failure, 1).verdict()).handleRemaining(failure, records, consumer, container);
+		handler(judge(failure, 1, consumer).verdict()).handleRemaining(failure, records, consumer, container);
 	}
 
 	@Override
 	public void handleBatch(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
 			MessageListenerContainer container, Runnable listener) {
-		Judged last = judge(failure, batch.count());
+		Judged last = judge(failure, batch.count(), consumer);
 		if (last.verdict() == Verdict.FAIL) {
 			last = retry(failure, batch, consumer, container, listener);
 		}
@@ -91,7 +88,7 @@ final class LockErrorHandler implements CommonErrorHandler {
 				listener.run();
 			}
 			catch (RuntimeException ex) {
-				Judged replay = judge(ex, batch.count());
+				Judged replay = judge(ex, batch.count(), consumer);
 				if (replay.verdict() == Verdict.FAIL) {
 					throw ex;
 				}
@@ -105,10 +102,10 @@ final class LockErrorHandler implements CommonErrorHandler {
 			Runnable listener) {
 		for (ConsumerRecord<?, ?> record : batch) {
 			try {
-				this.deliveries.replay(record, listener);
+				this.deliveries.replay(record, consumer, listener);
 			}
 			catch (RuntimeException ex) {
-				Verdict verdict = judge(ex, 1).verdict();
+				Verdict verdict = judge(ex, 1, consumer).verdict();
 				if (verdict != Verdict.ACKNOWLEDGE) {
 					handler(verdict).handleBatch(at(record, ex), batch, consumer, container, listener);
 				}
@@ -117,13 +114,14 @@ final class LockErrorHandler implements CommonErrorHandler {
 	}
 
 	/** Decide about a failure, and wait if another delivery follows it. */
-	private Judged judge(Exception failure, int records) {
-		Verdict verdict = this.guard.judge(failure, namesRecord(failure) ? 1 : records, false);
+	private Judged judge(Exception failure, int records, Consumer<?, ?> consumer) {
+		ListenerGuard guard = this.deliveries.guard(consumer);
+		Verdict verdict = guard.judge(failure, namesRecord(failure) ? 1 : records, false);
 		if (verdict == Verdict.SPLIT) {
-			this.guard.pauseBeforeSplit(failure);
+			guard.pauseBeforeSplit(failure);
 		}
-		else if (verdict != Verdict.ACKNOWLEDGE && this.guard.claims(failure)) {
-			this.guard.pause(failure, false);
+		else if (verdict != Verdict.ACKNOWLEDGE && guard.claims(failure)) {
+			guard.pause(failure, false);
 		}
 		return new Judged(failure, verdict);
 	}

@@ -28,8 +28,6 @@ final class LockRollbackProcessor<K, V> extends DefaultAfterRollbackProcessor<K,
 
 	private final DefaultAfterRollbackProcessor<K, V> former;
 
-	private final ListenerGuard guard;
-
 	private final KafkaDeliveries<K, V> deliveries;
 
 	private final boolean splittable;
@@ -39,10 +37,9 @@ final class LockRollbackProcessor<K, V> extends DefaultAfterRollbackProcessor<K,
 	 * @param splittable whether interceptors run before the transaction. Otherwise, it
 	 * would commit the offsets of the records that they have left out
 	 */
-	LockRollbackProcessor(DefaultAfterRollbackProcessor<K, V> former, ListenerGuard guard,
-			KafkaDeliveries<K, V> deliveries, boolean splittable) {
+	LockRollbackProcessor(DefaultAfterRollbackProcessor<K, V> former, KafkaDeliveries<K, V> deliveries,
+			boolean splittable) {
 		this.former = former;
-		this.guard = guard;
 		this.deliveries = deliveries;
 		this.splittable = splittable;
 	}
@@ -71,22 +68,23 @@ final class LockRollbackProcessor<K, V> extends DefaultAfterRollbackProcessor<K,
 	 */
 	private boolean settle(List<ConsumerRecord<K, V>> records, int delivered, Consumer<K, V> consumer,
 			Exception failure) {
-		Verdict verdict = this.guard.judge(failure, delivered, delivered > 1 && !this.splittable);
+		ListenerGuard guard = this.deliveries.guard(consumer);
+		Verdict verdict = guard.judge(failure, delivered, delivered > 1 && !this.splittable);
 		if (verdict == Verdict.FAIL) {
-			if (this.guard.isFromLock(failure)) {
+			if (guard.isFromLock(failure)) {
 				// By default, a batch is retried without a limit
-				this.guard.pause(failure, false);
+				guard.pause(failure, false);
 			}
 			return false;
 		}
 		int ended = (verdict == Verdict.ACKNOWLEDGE) ? delivered : 0;
 		SeekUtils.doSeeksToBegin(new ArrayList<>(records.subList(ended, records.size())), consumer, this.logger);
 		if (verdict == Verdict.SPLIT) {
-			this.guard.pauseBeforeSplit(failure);
+			guard.pauseBeforeSplit(failure);
 			this.deliveries.pollSingly(records);
 		}
 		else if (verdict == Verdict.REPEAT) {
-			this.guard.pause(failure, false);
+			guard.pause(failure, false);
 		}
 		else {
 			Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();

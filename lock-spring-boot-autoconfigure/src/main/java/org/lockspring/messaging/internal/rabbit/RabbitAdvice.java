@@ -9,7 +9,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
-import org.lockspring.messaging.internal.ListenerGuard;
+import org.lockspring.messaging.internal.ContainerGuard;
 import org.lockspring.messaging.internal.ListenerGuards;
 
 import org.springframework.amqp.AmqpException;
@@ -25,7 +25,7 @@ public final class RabbitAdvice implements MethodInterceptor {
 
 	private final AbstractMessageListenerContainer container;
 
-	private final ListenerGuard guard;
+	private final ContainerGuard guard;
 
 	private final boolean ownHandler;
 

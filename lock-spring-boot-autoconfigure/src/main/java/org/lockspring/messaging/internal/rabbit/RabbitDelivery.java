@@ -10,6 +10,7 @@ import com.rabbitmq.client.Channel;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.ChainIndex;
+import org.lockspring.messaging.internal.ContainerGuard;
 import org.lockspring.messaging.internal.Delivery;
 import org.lockspring.messaging.internal.ListenerGuard;
 import org.lockspring.messaging.internal.Verdict;
@@ -56,17 +57,17 @@ final class RabbitDelivery {
 	private volatile @Nullable Throwable thrown;
 
 	@SuppressWarnings("unchecked")
-	RabbitDelivery(ProxyMethodInvocation invocation, AbstractMessageListenerContainer container, ListenerGuard guard,
+	RabbitDelivery(ProxyMethodInvocation invocation, AbstractMessageListenerContainer container, ContainerGuard guard,
 			boolean ownHandler, ObservedChannels channels) {
 		Object data = Objects.requireNonNull(invocation.getArguments()[1]);
 		this.invocation = invocation;
-		this.guard = guard;
 		this.ownHandler = ownHandler;
 		this.transacted = container.isChannelTransacted();
 		this.batch = data instanceof List;
 		// The listener may change its list
 		this.received = this.batch ? List.copyOf((List<Message>) data) : List.of((Message) data);
 		this.channel = (Channel) Objects.requireNonNull(invocation.getArguments()[0]);
+		this.guard = guard.open(this.channel);
 		this.channels = channels;
 		this.mode = container.getAcknowledgeMode();
 		this.settlements = new Settlements(this.channel, this.mode, this.received);
@@ -94,7 +95,7 @@ final class RabbitDelivery {
 
 	void deliver() throws Throwable {
 		this.invocation.setUserAttribute(ATTRIBUTE, this);
-		try {
+		try (this.guard) {
 			deliver(this.received);
 		}
 		finally {
