@@ -1,5 +1,7 @@
 package org.lockspring;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A lock for {@link LockMode#CORRECTNESS} was lost while its critical section ran, and
  * the section was not one fenced transaction. A single fenced transaction can end with
@@ -22,14 +24,11 @@ public class LockOutcomeUnknownException extends LockException {
 	/**
 	 * Create an exception.
 	 * @param message what happened, with the key
-	 * @param cause the loss of the lock, or the exception that it caused
+	 * @param cause the loss of the lock, or the exception that it caused; {@code null}
+	 * for a suppressed mark
 	 */
-	public LockOutcomeUnknownException(String message, Throwable cause) {
+	public LockOutcomeUnknownException(String message, @Nullable Throwable cause) {
 		super(message, cause);
-	}
-
-	LockOutcomeUnknownException(String message) {
-		super(message, null);
 	}
 
 }

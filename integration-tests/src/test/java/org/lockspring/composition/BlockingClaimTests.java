@@ -10,7 +10,6 @@ import org.lockspring.LockRetryPredicate;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
@@ -82,7 +81,7 @@ class BlockingClaimTests extends ClaimContract {
 		MemoryLockBackend store = new MemoryLockBackend();
 		LeaseParticipant refusing = new LeaseParticipant() {
 			@Override
-			public void acquired(ManagedLease lease) {
+			public void acquired(LockLease lease) {
 				throw new IllegalStateException("stale");
 			}
 		};

@@ -13,8 +13,8 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.databases.Callers.Holder;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.test.system.CapturedOutput;

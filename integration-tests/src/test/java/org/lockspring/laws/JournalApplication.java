@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
@@ -16,7 +17,6 @@ import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.leader.LeadershipRevokedEvent;
@@ -94,7 +94,7 @@ class JournalApplication {
 		}
 
 		@Override
-		public void acquired(ManagedLease lease) {
+		public void acquired(LockLease lease) {
 			Optional.ofNullable(this.afterGrant.getAndSet(null)).ifPresent(Runnable::run);
 		}
 

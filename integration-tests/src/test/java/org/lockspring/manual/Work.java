@@ -6,7 +6,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 
 /** Stands in for the beans that the examples call, and records the locks of each call. */
 final class Work {

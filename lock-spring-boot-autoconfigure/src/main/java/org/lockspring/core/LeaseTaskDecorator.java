@@ -11,6 +11,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.section.LockedSection;
 import org.lockspring.core.internal.section.NestedScopes;
+import org.lockspring.internal.ManagedLease;
 
 import org.springframework.core.task.TaskDecorator;
 
@@ -46,8 +47,8 @@ public final class LeaseTaskDecorator implements TaskDecorator {
 	public Runnable decorate(Runnable task) {
 		List<ManagedLease> leases = CurrentLock.leases()
 			.stream()
-			.filter(ManagedLease.class::isInstance)
-			.map(ManagedLease.class::cast)
+			.map(ManagedLease::of)
+			.filter(ManagedLease::isFromStore)
 			.map(ManagedLease::acquisition)
 			.distinct()
 			.toList();

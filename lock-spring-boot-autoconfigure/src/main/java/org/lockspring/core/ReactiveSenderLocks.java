@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.FencingTokenHeader;
 import org.lockspring.SenderLockException;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.core.internal.hook.ReactiveParticipant;
 import org.lockspring.core.internal.section.LockedSection;
 import org.lockspring.core.internal.section.ReactiveHold;
@@ -79,10 +80,11 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 
 	private void claim(List<SenderLease> leases, ReactiveParticipant.@Nullable Transaction transaction) {
 		if (transaction == null) {
-			this.locks.claim(leases);
+			this.locks.claim(leases, Admission.PLAIN);
 		}
 		else {
-			leases.forEach((lease) -> transaction.enter(lease, () -> this.locks.claim(List.of(lease))));
+			leases.forEach((lease) -> transaction.enter(lease,
+					(guards) -> this.locks.claim(List.of(lease), Admission.PLAIN.joining(guards))));
 		}
 	}
 

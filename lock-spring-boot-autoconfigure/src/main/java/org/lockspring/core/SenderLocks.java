@@ -13,7 +13,8 @@ import org.lockspring.LockRequest;
 import org.lockspring.SenderLockException;
 import org.lockspring.SenderLockException.Reason;
 import org.lockspring.backend.internal.StoredNames;
-import org.lockspring.core.internal.hook.LeaseGroup;
+import org.lockspring.core.internal.hook.Admission;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.section.LockedSection;
 import org.lockspring.core.internal.section.SenderLease;
 import org.lockspring.fencing.FencingToken;
@@ -40,7 +41,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 
 	private final Reporter reporter;
 
-	private final Supplier<? extends List<? extends LeaseParticipant>> participants;
+	private final Supplier<List<LeaseHooks>> participants;
 
 	private final @Nullable Supplier<@Nullable String> currentHeader;
 
@@ -56,7 +57,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 	public SenderLocks(LockSettings settings, Supplier<? extends List<? extends LeaseParticipant>> participants,
 			@Nullable Supplier<@Nullable String> currentHeader) {
 		this.names = new StoredNames(settings.namespace());
-		this.participants = participants;
+		this.participants = () -> LeaseHooks.of(participants.get());
 		this.reporter = Reporter.among(participants);
 		this.currentHeader = currentHeader;
 	}
@@ -111,7 +112,7 @@ public final class SenderLocks implements AopInfrastructureBean {
 			Collection<String> resources, LockCallback<T, E> callback) throws E {
 		LockedSection section = open(header, resources);
 		try {
-			claim(section.entering());
+			claim(section.entering(), Admission.PLAIN);
 		}
 		catch (Throwable ex) {
 			section.leave(ex);
@@ -123,11 +124,16 @@ public final class SenderLocks implements AopInfrastructureBean {
 	}
 
 	/** Claim the tokens. Blocks while the transactions of older holders are open. */
-	void claim(List<SenderLease> leases) {
-		LeaseGroup.forEach(leases, (lease) -> {
-			this.participants.get().forEach((participant) -> participant.acquiring(lease.request()));
-			this.participants.get().forEach((participant) -> participant.acquired(lease));
-		});
+	void claim(List<SenderLease> leases, Admission admission) {
+		if (leases.isEmpty()) {
+			return;
+		}
+		List<LeaseHooks> all = this.participants.get();
+		for (SenderLease lease : leases) {
+			all.forEach((participant) -> participant.acquiring(lease.request(), admission));
+			all.forEach((participant) -> participant.acquired(lease, admission));
+		}
+		all.forEach((participant) -> participant.acquiredAll(leases, admission));
 	}
 
 	/**

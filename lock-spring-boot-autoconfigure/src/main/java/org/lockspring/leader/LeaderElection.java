@@ -20,10 +20,10 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.internal.hook.LeaderKeys;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ApplicationEventPublisher;
@@ -465,7 +465,7 @@ public final class LeaderElection implements SmartLifecycle, AopInfrastructureBe
 			Leadership granted = null;
 			try (LockLease lease = acquire(campaign)) {
 				if (lease != null) {
-					granted = Leadership.begin((ManagedLease) lease, this.timer);
+					granted = Leadership.begin(ManagedLease.of(lease), this.timer);
 					lead(granted, campaign);
 				}
 			}

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 
 /**
  * A period in which this instance leads. It is over before its lease can end, because the

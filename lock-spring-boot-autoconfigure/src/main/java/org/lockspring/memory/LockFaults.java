@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
@@ -17,8 +18,8 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.internal.hook.SubmissionRequests;
+import org.lockspring.internal.ManagedLease;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -149,7 +150,8 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 
 	/** Called by the library, not by tests. */
 	@Override
-	public void acquired(ManagedLease lease) {
+	public void acquired(LockLease acquired) {
+		ManagedLease lease = ManagedLease.of(acquired);
 		if (lease.isSent()) {
 			return;
 		}

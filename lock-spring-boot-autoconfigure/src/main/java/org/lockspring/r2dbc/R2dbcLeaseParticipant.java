@@ -2,6 +2,7 @@ package org.lockspring.r2dbc;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 import io.r2dbc.spi.R2dbcException;
@@ -9,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.internal.hook.ReactiveParticipant;
+import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.TransactionReports;
@@ -108,7 +110,7 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, BeanFac
 		}
 
 		@Override
-		public void enter(ManagedLease lease, Runnable admission) {
+		public void enter(ManagedLease lease, Consumer<List<? extends FencingGuard>> admission) {
 			// A call that the transaction does not wait for may outlive it
 			List<FencedTransaction> open = this.fenced.stream().filter(FencedTransaction::isOpen).toList();
 			// Another guard of the same table would wait for a claim in the transaction,
@@ -116,7 +118,7 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, BeanFac
 			if (!lease.isSent() || FencedTransaction.all(this.chain)
 				.stream()
 				.noneMatch((each) -> each.isOpen() && each.claims().holds(lease))) {
-				R2dbcFencingGuard.withoutClaims(open.stream().map(FencedTransaction::guard).toList(), admission);
+				admission.accept(open.stream().map(FencedTransaction::guard).toList());
 			}
 			if (lease.mode() == LockMode.CORRECTNESS) {
 				open.forEach((transaction) -> claim(lease, transaction));

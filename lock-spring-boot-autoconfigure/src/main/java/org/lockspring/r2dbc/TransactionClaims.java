@@ -22,16 +22,17 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
-import org.springframework.transaction.UnexpectedRollbackException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+
+import org.springframework.transaction.UnexpectedRollbackException;
 
 /**
  * The claims of one transaction. A row of {@code lock_fence} belongs to the first open
@@ -180,7 +181,7 @@ final class TransactionClaims {
 	 * request, which must wait.
 	 */
 	private Mono<Void> unlessCommitted(LockLease lease, Mono<Void> claim) {
-		return ((lease instanceof ManagedLease managed && managed.isSent()) || session().isChangedByQuery()) ? claim
+		return (ManagedLease.of(lease).isSent() || session().isChangedByQuery()) ? claim
 				: watched(row(lease).isClaimed()).flatMap((claimed) -> claimed ? Mono.empty() : claim);
 	}
 
@@ -196,7 +197,7 @@ final class TransactionClaims {
 	}
 
 	private static long commits(LockLease lease) {
-		return (lease instanceof ManagedLease managed) ? managed.commits() : 0;
+		return ManagedLease.of(lease).commits();
 	}
 
 	private TransactionClaims owner(LockLease lease) {
@@ -284,7 +285,8 @@ final class TransactionClaims {
 	private Mono<Void> reported(LockLease lease, Mono<Void> claim) {
 		return claim.doOnError(StaleFencingTokenException.class, (refusal) -> {
 			// After a commit, the caller must not hear that nothing was committed
-			if (lease instanceof ManagedLease managed && (managed.isSent() || !hasCommitted())) {
+			ManagedLease managed = ManagedLease.of(lease);
+			if (managed.isSent() || !hasCommitted()) {
 				managed.refuse(refusal);
 			}
 		});
@@ -299,9 +301,7 @@ final class TransactionClaims {
 			this.leases.keySet().forEach(each::committedInside);
 		}
 		for (LockLease lease : this.leases.keySet()) {
-			if (lease instanceof ManagedLease managed) {
-				managed.committed(false);
-			}
+			ManagedLease.of(lease).committed(false);
 		}
 	}
 

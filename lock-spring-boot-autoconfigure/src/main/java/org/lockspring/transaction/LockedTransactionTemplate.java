@@ -13,7 +13,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.SoleTransaction;
 import org.lockspring.transaction.internal.fence.TransactionScope;
 
@@ -160,8 +160,8 @@ public final class LockedTransactionTemplate {
 	private static String unusedName(String name) {
 		boolean used = CurrentLock.leases()
 			.stream()
-			.anyMatch((lease) -> lease instanceof ManagedLease managed
-					&& SoleTransaction.declares(managed.request().transaction(), name));
+			.map(ManagedLease::of)
+			.anyMatch((lease) -> lease.isFromStore() && SoleTransaction.declares(lease.request().transaction(), name));
 		return used ? unusedName(name + ".inner") : name;
 	}
 

@@ -22,7 +22,7 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.annotation.internal.call.RetryInterceptor;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;

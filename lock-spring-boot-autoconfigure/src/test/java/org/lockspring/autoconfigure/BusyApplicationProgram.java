@@ -24,7 +24,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockLostEvent;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.leader.LeadershipGrantedEvent;
 import org.lockspring.leader.LeadershipRevokedEvent;

@@ -28,6 +28,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.core.internal.queue.Lines;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 
@@ -233,7 +234,7 @@ class LeaseLifeTests {
 		this.template.close();
 		LeaseParticipant slow = new LeaseParticipant() {
 			@Override
-			public void acquired(ManagedLease lease) {
+			public void acquired(LockLease lease) {
 				LeaseLifeTests.this.time.expectAfter(VALIDITY, LeaseLifeTests.this::hasLoss);
 			}
 		};

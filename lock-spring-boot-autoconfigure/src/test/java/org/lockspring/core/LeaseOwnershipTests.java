@@ -33,7 +33,7 @@ class LeaseOwnershipTests {
 	private static final LeaseParticipant REFUSING = new LeaseParticipant() {
 
 		@Override
-		public void acquired(ManagedLease lease) {
+		public void acquired(LockLease lease) {
 			Assert.state(!lease.key().equals("refused"), "refused");
 		}
 

@@ -17,6 +17,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.queue.SystemScheduler;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;

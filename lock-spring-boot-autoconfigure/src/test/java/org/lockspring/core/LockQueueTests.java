@@ -25,10 +25,12 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.Repetitions;
+
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 import static org.assertj.core.api.Assertions.assertThat;

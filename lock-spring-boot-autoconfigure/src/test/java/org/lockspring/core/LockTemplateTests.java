@@ -28,7 +28,9 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.queue.Lines;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 
 import org.springframework.boot.test.system.CapturedOutput;
@@ -96,7 +98,7 @@ class LockTemplateTests {
 	void minHoldDoesNotKeepALockWhoseBodyWasNotLetIn() {
 		LeaseParticipant refusing = new LeaseParticipant() {
 			@Override
-			public void acquired(ManagedLease lease) {
+			public void acquired(LockLease lease) {
 				throw new IllegalStateException("refused");
 			}
 		};
@@ -434,7 +436,7 @@ class LockTemplateTests {
 				List.of(new LeaseParticipant() {
 
 					@Override
-					public void acquired(ManagedLease lease) {
+					public void acquired(LockLease lease) {
 						throw refusal;
 					}
 
@@ -447,7 +449,7 @@ class LockTemplateTests {
 	void participantMayKeepTheLock() {
 		List<Runnable> releases = new ArrayList<>();
 		LockTemplate keeping = new LockTemplate(new LockBackends(this.store, this.store), new LockSettings("app"),
-				List.of(new LeaseParticipant() {
+				List.of(new LeaseHooks() {
 
 					@Override
 					public boolean keep(ManagedLease lease, Runnable release) {

@@ -22,6 +22,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.hook.LeaseHooks;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 
 import org.springframework.boot.test.system.CapturedOutput;
@@ -71,7 +73,7 @@ class LockedStageTests {
 
 	@Test
 	void resultEndsAlsoIfTheLeaseCannotBeLeft() {
-		LeaseParticipant failing = new LeaseParticipant() {
+		LeaseParticipant failing = new LeaseHooks() {
 			@Override
 			public boolean keep(ManagedLease lease, Runnable release) {
 				throw new AssertionError("participant");

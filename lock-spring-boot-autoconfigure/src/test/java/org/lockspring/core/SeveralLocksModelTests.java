@@ -15,6 +15,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.section.AsyncCaller;
 import org.lockspring.core.internal.section.LockedSection;
 import org.lockspring.core.internal.section.PendingSection;
@@ -45,7 +46,7 @@ class SeveralLocksModelTests {
 		assertThat(outcomes).containsOnlyKeys("ran", "busy", "cancelled", "refused");
 	}
 
-	private static final class Run extends VirtualTime implements LeaseParticipant {
+	private static final class Run extends VirtualTime implements LeaseHooks {
 
 		private final Random random;
 
@@ -149,7 +150,7 @@ class SeveralLocksModelTests {
 		}
 
 		@Override
-		public void acquired(ManagedLease lease) {
+		public void acquired(LockLease lease) {
 			if (this.random.nextInt(20) == 0) {
 				throw new Refusal();
 			}

@@ -13,6 +13,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.StormLog.Ask;
 import org.lockspring.core.StormLog.Holder;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.testing.LongTtl;
 
 /** One thread of a storm, which takes locks in every way there is. */

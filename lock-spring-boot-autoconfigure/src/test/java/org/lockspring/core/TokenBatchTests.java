@@ -25,6 +25,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.sql.LockTables;

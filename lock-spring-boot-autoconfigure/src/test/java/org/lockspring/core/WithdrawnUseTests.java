@@ -9,7 +9,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.LockEntry;
-import org.lockspring.core.internal.hook.UsedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 
@@ -34,7 +34,7 @@ class WithdrawnUseTests {
 		try (LockTemplate template = new LockTemplate(slow, new LockSettings("app"))) {
 			template.execute(LockRequest.of("key").withTtl(LongTtl.VALUE).withMinHold(Duration.ofMinutes(1)),
 					(lease) -> {
-						((UsedLease) lease).withdrawUse();
+						((ManagedLease) lease).withdrawUse();
 						return true;
 					});
 			assertThat(this.store.findAll("", 1)).isEmpty();

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.core.internal.hook.LeaseHooks;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -72,14 +72,14 @@ class KeptLockRaceTests {
 		assertThat(this.locks.findHolder("k")).isEmpty();
 	}
 
-	private final class ReentryBeforeRelease implements LeaseParticipant {
+	private final class ReentryBeforeRelease implements LeaseHooks {
 
 		private final DeferredRelease deferred = new DeferredRelease();
 
 		private final AtomicBoolean reentered = new AtomicBoolean();
 
 		@Override
-		public void entering(ManagedLease entered) {
+		public void entering(List<? extends ManagedLease> entered) {
 			this.deferred.entering(entered);
 		}
 

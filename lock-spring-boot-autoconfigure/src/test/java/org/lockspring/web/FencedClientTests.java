@@ -27,8 +27,8 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.ManagedLease;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootVersion;

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -40,8 +40,8 @@ final class ChangesAfterCommit implements TransactionSynchronization {
 
 	/** Watch the thread's transaction, unless that has been done for another lock. */
 	static void watch(LockLease lease, Supplier<List<ManagedEntities>> contexts, Reporter reporter) {
-		if (lease instanceof ManagedLease managed && lease.mode() == LockMode.CORRECTNESS
-				&& TransactionState.isOpen()) {
+		ManagedLease managed = ManagedLease.of(lease);
+		if (managed.isFromStore() && lease.mode() == LockMode.CORRECTNESS && TransactionState.isOpen()) {
 			TransactionCallbacks.current().ifPresent((callbacks) -> callbacks.state(ChangesAfterCommit.class, () -> {
 				ChangesAfterCommit watcher = new ChangesAfterCommit(managed, contexts.get(), reporter);
 				callbacks.registerFirst(watcher);

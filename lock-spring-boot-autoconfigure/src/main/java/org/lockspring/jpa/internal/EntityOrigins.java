@@ -10,12 +10,12 @@ import java.util.WeakHashMap;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.event.spi.EventSource;
-import org.lockspring.core.internal.hook.PendingAdvice;
 
 /**
  * Remembers the database that a persistence context has read from while its caller waits
  * for a lock. If advice behind the lock chooses that database, the thread has another one
- * in front of the advice, whose rows must not replace the entities.
+ * in front of the advice, whose rows must not replace the entities. Only calls with such
+ * advice need this.
  */
 final class EntityOrigins {
 
@@ -25,7 +25,7 @@ final class EntityOrigins {
 
 	/** Called before the persistence context returns its connection. */
 	void remember(EventSource session) {
-		if (dependsOnAdvice(session) && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()) {
+		if (followsAdvice(session) && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()) {
 			database(session).ifPresent((origin) -> this.origins.put(session, origin));
 		}
 	}
@@ -34,7 +34,7 @@ final class EntityOrigins {
 	 * Return whether the entities may be from another database than the thread has now.
 	 */
 	boolean mayDiffer(EventSource session) {
-		if (!dependsOnAdvice(session)) {
+		if (!followsAdvice(session)) {
 			return false;
 		}
 		String origin = this.origins.get(session);
@@ -42,8 +42,8 @@ final class EntityOrigins {
 	}
 
 	/** A transaction keeps its connection, whatever the advice chooses. */
-	private static boolean dependsOnAdvice(EventSource session) {
-		return PendingAdvice.isPresent() && !session.isTransactionInProgress()
+	private static boolean followsAdvice(EventSource session) {
+		return !session.isTransactionInProgress()
 				&& session.getPersistenceContextInternal().getNumberOfManagedEntities() > 0;
 	}
 

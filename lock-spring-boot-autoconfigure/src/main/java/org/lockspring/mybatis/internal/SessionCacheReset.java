@@ -1,8 +1,10 @@
 package org.lockspring.mybatis.internal;
 
+import java.util.List;
+
 import org.lockspring.LockLease;
-import org.lockspring.core.LeaseParticipant;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.core.internal.hook.LeaseHooks;
+import org.lockspring.internal.ManagedLease;
 import org.mybatis.spring.SqlSessionHolder;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -15,24 +17,28 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  *
  * @since 0.1.0
  */
-public final class SessionCacheReset implements LeaseParticipant, AopInfrastructureBean {
+public final class SessionCacheReset implements LeaseHooks, AopInfrastructureBean {
 
 	/** Create a participant for all sessions that Spring manages. */
 	public SessionCacheReset() {
 	}
 
 	@Override
-	public void acquired(ManagedLease lease) {
-		locked(lease);
+	public void acquired(LockLease lease) {
+		clearCaches();
 	}
 
 	@Override
-	public void entering(ManagedLease lease) {
-		locked(lease);
+	public void entering(List<? extends ManagedLease> leases) {
+		clearCaches();
 	}
 
 	@Override
 	public void locked(LockLease lease) {
+		clearCaches();
+	}
+
+	private static void clearCaches() {
 		for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
 			if (resource instanceof SqlSessionHolder holder) {
 				holder.getSqlSession().clearCache();

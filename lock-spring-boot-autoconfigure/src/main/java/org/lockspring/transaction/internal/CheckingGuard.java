@@ -3,11 +3,18 @@ package org.lockspring.transaction.internal;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 
 /** A fencing guard that offers the transaction fence more than the public interface. */
 public interface CheckingGuard {
+
+	/**
+	 * As {@link FencingGuard#claim}, and again after advice that may choose another
+	 * database.
+	 */
+	void claim(String resource, FencingToken token, Admission admission);
 
 	/**
 	 * Claim in the first statement of a transaction, and in the same request do what

@@ -4,7 +4,7 @@ import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
-import org.lockspring.core.internal.hook.WatchedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Risk;
 
@@ -62,11 +62,11 @@ public final class TransactionReports {
 
 	/** Return whether the application may compare the token itself. */
 	public static boolean mayBeFencedByHand(LockLease lease) {
-		return !(lease instanceof WatchedLease watched) || watched.isTokenRead();
+		return ManagedLease.of(lease).isTokenRead();
 	}
 
 	public static String origin(LockLease lease) {
-		return (lease instanceof WatchedLease watched) ? watched.origin() : "";
+		return ManagedLease.of(lease).origin();
 	}
 
 }

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.RetryableLockFailures;
-import org.lockspring.TrackedLease;
+import org.lockspring.internal.ManagedLease;
 
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
@@ -366,7 +366,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 	 * @param fenced whether the critical section consists of this transaction, and a
 	 * guard checks the fencing token in it
 	 */
-	public static void writesUnder(TrackedLease lease, boolean fenced) {
+	public static void writesUnder(ManagedLease lease, boolean fenced) {
 		current()
 			.or(() -> TransactionCallbacks.current()
 				.map((callbacks) -> callbacks.state(TransactionState.class, () -> new TransactionState(null))))
@@ -445,7 +445,7 @@ public final class TransactionState implements OwnCallback, PriorityOrdered {
 
 	}
 
-	private record Writer(TrackedLease lease, boolean fenced) {
+	private record Writer(ManagedLease lease, boolean fenced) {
 	}
 
 }

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.jpa.internal.Catalog.Shelf;
 import org.lockspring.testing.UsesServer;
 
@@ -42,7 +42,7 @@ class SeveralKeysTests {
 	private final Catalog catalog = new Catalog(SHELVES, new LeaseParticipant() {
 
 		@Override
-		public void acquired(ManagedLease lease) {
+		public void acquired(LockLease lease) {
 			SeveralKeysTests.this.admitted.add(lease.key());
 			if (lease.key().equals("refused")) {
 				throw new IllegalStateException("refused");

@@ -4,13 +4,15 @@ import java.io.IOException;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.redis.RedlockBackend;
 
 import org.springframework.boot.autoconfigure.AbstractDependsOnBeanFactoryPostProcessor;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Profile;
+import org.springframework.core.env.Environment;
 
 /**
  * Servers for the profile {@code redlock}, before anybody connects to them.
@@ -22,8 +24,9 @@ class EmbeddedRedlockConfiguration {
 	private static final Log logger = LogFactory.getLog(EmbeddedRedlockConfiguration.class);
 
 	@Bean
-	EmbeddedRedlock embeddedRedlock(LockProperties properties) throws IOException {
-		EmbeddedRedlock servers = new EmbeddedRedlock(properties.redlock().nodes());
+	EmbeddedRedlock embeddedRedlock(Environment environment) throws IOException {
+		EmbeddedRedlock servers = new EmbeddedRedlock(
+				Binder.get(environment).bind("lock.redlock.nodes", Bindable.listOf(String.class)).get());
 		logger.info("Redlock servers: " + servers);
 		return servers;
 	}

@@ -9,7 +9,6 @@ import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingToken;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -58,16 +57,13 @@ class Reporter implements LeaseParticipant {
 	}
 
 	@Override
-	public void acquired(ManagedLease lease) {
-		reportAcquired(lease, lease.comparedToken());
+	public void acquired(LockLease lease) {
+		locked(lease);
 	}
 
 	@Override
 	public void locked(LockLease lease) {
-		reportAcquired(lease, lease.fencingToken());
-	}
-
-	private void reportAcquired(LockLease lease, @Nullable FencingToken token) {
+		FencingToken token = lease.fencingToken();
 		if (token != null) {
 			report("acquired", this.lane, "Holds the lock with token " + token.value(),
 					Map.of("lock", lease.key(), "token", token.value()));

@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.faults.workload.Leading;
 import org.lockspring.faults.workload.Locking;
 import org.lockspring.faults.workload.Timing;
+import org.lockspring.internal.ManagedLease;
+
 import org.springframework.context.annotation.Lazy;
 import org.springframework.stereotype.Component;
 

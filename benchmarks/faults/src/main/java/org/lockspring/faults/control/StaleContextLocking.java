@@ -5,6 +5,7 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.jpa.internal.PersistenceContextRefresh;
 
 import org.springframework.beans.factory.ObjectProvider;
@@ -29,7 +30,7 @@ class StaleContextLocking extends TemplateLocking {
 
 			@Override
 			public void acquiring(LockRequest request) {
-				refresh.acquiring(request);
+				refresh.acquiring(request, Admission.PLAIN);
 			}
 
 		} : participant;

@@ -5,7 +5,7 @@ import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockRequest;
-import org.lockspring.core.internal.hook.UsedLease;
+import org.lockspring.internal.ManagedLease;
 
 import org.springframework.aop.ProxyMethodInvocation;
 
@@ -58,16 +58,15 @@ public final class MethodStart {
 			return () -> {
 			};
 		}
-		List<UsedLease> leases = requests.stream()
+		List<ManagedLease> leases = requests.stream()
 			.map(LockRequest::key)
 			.distinct()
 			.flatMap((key) -> CurrentLock.leases(key).stream().limit(1))
-			.filter(UsedLease.class::isInstance)
-			.map(UsedLease.class::cast)
+			.map(ManagedLease::of)
 			.toList();
 		return () -> {
 			if (!this.started) {
-				leases.forEach(UsedLease::withdrawUse);
+				leases.forEach(ManagedLease::withdrawUse);
 			}
 		};
 	}

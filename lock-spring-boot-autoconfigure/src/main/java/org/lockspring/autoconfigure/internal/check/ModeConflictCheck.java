@@ -11,9 +11,9 @@ import org.lockspring.annotation.internal.method.KeyShapes;
 import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.internal.hook.KeysInTwoStores;
 import org.lockspring.core.internal.hook.NamedLockListener;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -65,10 +65,11 @@ public final class ModeConflictCheck
 	}
 
 	@Override
-	public void acquired(ManagedLease lease) {
+	public void acquired(LockLease lease) {
+		ManagedLease managed = ManagedLease.of(lease);
 		// The lock of a sender is in the sender's store
-		if (!lease.isSent()) {
-			compare(lease.key(), lease::request);
+		if (!managed.isSent()) {
+			compare(lease.key(), managed::request);
 		}
 	}
 

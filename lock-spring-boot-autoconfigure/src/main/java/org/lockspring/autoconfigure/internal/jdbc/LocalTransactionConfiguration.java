@@ -10,7 +10,6 @@ import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.autoconfigure.internal.condition.OnGuardedDataSource;
 import org.lockspring.backend.TransactionLocks;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.internal.hook.LocalTransactions;
 import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
 
@@ -40,12 +39,8 @@ public class LocalTransactionConfiguration implements AopInfrastructureBean {
 	}
 
 	/** Locks no row, and therefore needs no table. */
-	record WithoutRows(JdbcTransactionLocks backend)
-			implements
-				LeaseParticipant,
-				LocalTransactions,
-				AutoCloseable,
-				AopInfrastructureBean {
+	record WithoutRows(
+			JdbcTransactionLocks backend) implements LocalTransactions, AutoCloseable, AopInfrastructureBean {
 
 		@Override
 		public <T extends @Nullable Object> T run(@Nullable Method method, @Nullable Class<?> type, Section<T> section)

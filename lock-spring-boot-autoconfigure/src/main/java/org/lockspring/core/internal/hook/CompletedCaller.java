@@ -1,7 +1,7 @@
 package org.lockspring.core.internal.hook;
 
 /** A lease participant that knows whether code runs in a callback of a transaction. */
-public interface CompletedCaller {
+public interface CompletedCaller extends LeaseHooks {
 
 	/** The advice for a write that has joined such a transaction. */
 	String REMEDY = "It runs in an after-commit listener, where a plain @Transactional commits nothing. Add "

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Set;
 
 /** A participant that knows where a refused call is too costly to repeat. */
-public interface DefaultWait {
+public interface DefaultWait extends LeaseHooks {
 
 	/**
 	 * Return the least time that this thread waits for a lock without a wait time of its

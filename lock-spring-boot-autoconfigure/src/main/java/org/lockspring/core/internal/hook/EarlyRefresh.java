@@ -20,7 +20,7 @@ public final class EarlyRefresh {
 		this.refresh = refresh;
 	}
 
-	/** Return that of a critical section or a lease, if it has one. */
+	/** Return that of a critical section, if it has one. */
 	public static Optional<EarlyRefresh> of(Object carrier) {
 		return Optional.ofNullable((carrier instanceof Carrier known) ? known.earlyRefresh() : null);
 	}
@@ -47,18 +47,11 @@ public final class EarlyRefresh {
 		return this.current;
 	}
 
-	/** A critical section, or one of its leases. */
+	/** A critical section. */
 	public interface Carrier {
 
 		/** Return {@code null} if the caller keeps no data. */
 		@Nullable EarlyRefresh earlyRefresh();
-
-	}
-
-	/**
-	 * A lease participant whose {@code locked} and {@code leaving} may be called early.
-	 */
-	public interface Participant {
 
 	}
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A lease participant that stands in for the 'transaction' backend while locks are
  * disabled. The locks are in memory then, but their code still needs its transaction.
  */
-public interface LocalTransactions {
+public interface LocalTransactions extends LeaseHooks {
 
 	/**
 	 * Run a critical section in the transaction that would hold its locks.

@@ -1,9 +1,11 @@
 package org.lockspring.core.internal.hook;
 
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-import org.lockspring.core.LeaseParticipant;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.ManagedLease;
 import reactor.core.publisher.Mono;
 
 /**
@@ -12,7 +14,7 @@ import reactor.core.publisher.Mono;
  *
  * @since 0.1.0
  */
-public interface ReactiveParticipant extends LeaseParticipant {
+public interface ReactiveParticipant extends LeaseHooks {
 
 	/**
 	 * Return the transaction around the subscriber.
@@ -38,10 +40,11 @@ public interface ReactiveParticipant extends LeaseParticipant {
 		 * Claim the token of a lease, if it has one, before its critical section runs.
 		 * Blocks the thread.
 		 * @param lease the lease
-		 * @param admission notifies the other participants. It runs first, unless the
-		 * transaction already has the claim of this sender
+		 * @param admission notifies the other participants, and receives the guards that
+		 * claim in this transaction. It runs first, unless the transaction already has
+		 * the claim of this sender
 		 */
-		void enter(ManagedLease lease, Runnable admission);
+		void enter(ManagedLease lease, Consumer<List<? extends FencingGuard>> admission);
 
 		/**
 		 * Keep a lock until the transaction has ended.

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockLostEvent;
 import org.lockspring.core.LockSettings;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.LockScheduler;
 import org.lockspring.internal.report.Reporter;
@@ -18,11 +18,11 @@ import org.lockspring.internal.report.Reporter;
  * @param losses notified of every lease that is lost
  */
 public record LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSettings settings,
-		List<LeaseParticipant> participants, Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages,
+		List<LeaseHooks> participants, Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages,
 		LossLog lossLog) {
 
 	public LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSettings settings,
-			List<LeaseParticipant> participants, Consumer<LockLostEvent> losses, Reporter reporter) {
+			List<LeaseHooks> participants, Consumer<LockLostEvent> losses, Reporter reporter) {
 		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler),
 				new LossLog(scheduler::now));
 	}

@@ -4,8 +4,8 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
 import org.lockspring.backend.LockBackend;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.fencing.FencingTokenRegressionException;
 
@@ -21,7 +21,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * @param backends the store that issues the tokens
  * @since 0.1.0
  */
-public record LostCounterRepair(LockBackends backends) implements LeaseParticipant, AopInfrastructureBean {
+public record LostCounterRepair(LockBackends backends) implements LeaseHooks, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LostCounterRepair.class);
 

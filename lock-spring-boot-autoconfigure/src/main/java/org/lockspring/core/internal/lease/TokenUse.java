@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.internal.hook.CompletedCaller;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -21,7 +21,7 @@ public final class TokenUse {
 
 	private final Reporter reporter;
 
-	private final List<? extends LeaseParticipant> participants;
+	private final List<LeaseHooks> participants;
 
 	private final AtomicLong uses = new AtomicLong();
 
@@ -33,7 +33,7 @@ public final class TokenUse {
 
 	private volatile boolean cutShort;
 
-	public TokenUse(Reporter reporter, List<? extends LeaseParticipant> participants) {
+	public TokenUse(Reporter reporter, List<LeaseHooks> participants) {
 		this.reporter = reporter;
 		this.participants = participants;
 	}

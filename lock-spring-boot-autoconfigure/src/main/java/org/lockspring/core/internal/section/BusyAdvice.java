@@ -9,10 +9,10 @@ import java.util.stream.Stream;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
-import org.lockspring.core.LeaseParticipant;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.core.internal.hook.LeaderKeys;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.hook.SubmissionRequests;
+import org.lockspring.internal.ManagedLease;
 
 /** Advises the caller of a busy lock. */
 final class BusyAdvice {
@@ -58,12 +58,13 @@ final class BusyAdvice {
 
 	/** No holder of another lock waits for a leader, a submission or a sender. */
 	private static boolean mayBeAwaited(LockLease lease) {
-		return lease.isValid() && !(lease instanceof SenderLease) && !LeaderKeys.contains(lease.key())
-				&& !(lease instanceof ManagedLease managed && SubmissionRequests.contains(managed.request()));
+		ManagedLease managed = ManagedLease.of(lease);
+		return lease.isValid() && !managed.isSent() && !LeaderKeys.contains(lease.key())
+				&& !(managed.isFromStore() && SubmissionRequests.contains(managed.request()));
 	}
 
 	/** Return the leases that participants keep for the calling thread. */
-	static Stream<ManagedLease> keptBy(List<? extends LeaseParticipant> participants) {
+	static Stream<ManagedLease> keptBy(List<LeaseHooks> participants) {
 		return participants.stream().flatMap((participant) -> participant.kept().stream());
 	}
 

@@ -9,17 +9,15 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.core.ManagedLease;
-import org.lockspring.core.internal.hook.WatchedLease;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.ManagedLease;
 
 /**
  * The lease that {@link LockTemplate#acquire} returns. Several handles can share one
  * {@link HeldLease}, and each of them leaves it once.
  */
-public record LeaseHandle(HeldLease lease, LockedSection section,
-		CurrentLock.Scope binding) implements ManagedLease, WatchedLease {
+public record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Scope binding) implements ManagedLease {
 
 	public LeaseHandle(HeldLease lease, CurrentLock.Scope binding) {
 		this(lease, new LockedSection(lease), binding);
@@ -53,6 +51,16 @@ public record LeaseHandle(HeldLease lease, LockedSection section,
 	@Override
 	public @Nullable FencingToken comparedToken() {
 		return this.lease.comparedToken();
+	}
+
+	@Override
+	public boolean isFromStore() {
+		return true;
+	}
+
+	@Override
+	public void expectNoWrite() {
+		this.lease.expectNoWrite();
 	}
 
 	@Override

@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.core.LockCallback;
+import org.lockspring.core.internal.hook.Admission;
 
 /**
  * A callback that calls a method. The locks of
@@ -35,6 +36,11 @@ public interface MethodCallback<T extends @Nullable Object, E extends Throwable>
 	 */
 	default boolean hasSeparateWaitTimes() {
 		return false;
+	}
+
+	/** Return what the participants have to know of the call. */
+	default Admission admission() {
+		return Admission.PLAIN;
 	}
 
 }

@@ -17,7 +17,6 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
-import org.lockspring.core.internal.hook.LeaseGroup;
 import org.lockspring.core.internal.lease.HeldLease;
 
 /**
@@ -54,9 +53,6 @@ public final class PendingSection {
 
 	/** The leases that the participants have accepted. */
 	private final List<HeldLease> admitted = new ArrayList<>(1);
-
-	/** {@code null} if the call lacks only one lock. */
-	private @Nullable LeaseGroup group;
 
 	private int round;
 
@@ -99,7 +95,7 @@ public final class PendingSection {
 	void begin() {
 		try {
 			for (LockRequest request : this.call.requests()) {
-				LockLease held = this.sections.reenter(request, this.call.use());
+				LockLease held = this.sections.reenter(request, this.call);
 				if (held instanceof HeldLease own) {
 					this.leases.add(own);
 				}
@@ -158,7 +154,6 @@ public final class PendingSection {
 			fail(ex);
 			return;
 		}
-		this.group = (this.missing.size() > 1) ? new LeaseGroup() : null;
 		this.asking = true;
 		this.sections.beginAsking();
 		acquire(this.call.since());
@@ -169,7 +164,7 @@ public final class PendingSection {
 	private void acquire(long since) {
 		for (LockRequest request : this.missing) {
 			this.current = request;
-			this.sections.prepare(request);
+			this.sections.prepare(request, this.call.admission());
 		}
 		for (LockRequest request : this.call.complete(this.missing, this.sections.engine().settings())) {
 			this.locks.add(new PendingLock(this.sections.engine(), request, since,
@@ -250,7 +245,7 @@ public final class PendingSection {
 			HeldLease lease = this.locks.get(i).take();
 			this.current = lease.request();
 			try {
-				this.sections.admit(lease, this.group, this.caller.transaction());
+				this.sections.admit(lease, this.call.admission(), this.caller.transaction());
 				this.admitted.add(lease);
 				this.leases.add(lease);
 			}
@@ -261,7 +256,7 @@ public final class PendingSection {
 				return;
 			}
 		}
-		if (finishGroup()) {
+		if (admitAll()) {
 			if (this.call.use() != SectionRequest.Use.CALLBACK) {
 				this.admitted.forEach(HeldLease::handOut);
 			}
@@ -270,10 +265,12 @@ public final class PendingSection {
 	}
 
 	/** Run what the participants do once for all new leases. Its failure refuses them. */
-	private boolean finishGroup() {
+	private boolean admitAll() {
 		try {
-			if (this.group != null) {
-				this.group.finish();
+			if (!this.admitted.isEmpty()) {
+				this.sections.engine()
+					.participants()
+					.forEach((participant) -> participant.acquiredAll(this.admitted, this.call.admission()));
 			}
 			return true;
 		}

@@ -1,6 +1,7 @@
 package org.lockspring.core.internal.section;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -13,6 +14,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.internal.hook.ReactiveParticipant;
 import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.internal.TransactionConflict;
 import org.lockspring.internal.BorrowedThread;
 import reactor.core.publisher.Mono;
@@ -94,14 +96,14 @@ final class ReactiveCaller extends AsyncCaller {
 
 		@Override
 		public void reenter(HeldLease lease) {
-			this.open.enter(lease, () -> keep(lease));
+			this.open.enter(lease, (guards) -> keep(lease));
 		}
 
 		@Override
-		public void enter(HeldLease lease, Runnable admission) {
+		public void enter(HeldLease lease, Consumer<List<? extends FencingGuard>> admission) {
 			try {
-				this.open.enter(lease, () -> {
-					admission.run();
+				this.open.enter(lease, (guards) -> {
+					admission.accept(guards);
 					keep(lease);
 				});
 			}

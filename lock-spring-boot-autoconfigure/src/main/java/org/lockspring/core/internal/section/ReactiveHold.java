@@ -18,7 +18,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseEvent;
-import org.lockspring.core.LeaseParticipant;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.hook.ReactiveParticipant;
 import org.lockspring.core.internal.lease.TokenUse;
 import org.lockspring.core.internal.queue.LockScheduler;
@@ -40,7 +40,7 @@ public record ReactiveHold(Sections sections, SectionRequest request, ReactiveLe
 		ReactiveParticipant.@Nullable Transaction transaction) {
 
 	public static Mono<Optional<ReactiveParticipant.Transaction>> currentTransaction(Sections sections) {
-		for (LeaseParticipant participant : sections.engine().participants()) {
+		for (LeaseHooks participant : sections.engine().participants()) {
 			if (participant instanceof ReactiveParticipant reactive) {
 				return reactive.currentTransaction().singleOptional();
 			}

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
-import org.lockspring.core.internal.hook.LeaseGroup;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.core.internal.lease.HeldLease;
 
 /**
@@ -41,10 +41,9 @@ public final class RetriedCall {
 	public <T extends @Nullable Object> MethodCallback<T, Throwable> attempt(List<LockRequest> requests,
 			MethodCallback<T, Throwable> callback) {
 		unbind();
-		LeaseGroup.forEach(resume(), (lease) -> {
-			lease.entering();
-			this.bindings.add(CurrentLock.bind(lease));
-		});
+		List<HeldLease> resumed = resume();
+		HeldLease.entering(resumed);
+		resumed.forEach((lease) -> this.bindings.add(CurrentLock.bind(lease)));
 		return new MethodCallback<>() {
 
 			@Override
@@ -63,6 +62,11 @@ public final class RetriedCall {
 			@Override
 			public boolean hasSeparateWaitTimes() {
 				return callback.hasSeparateWaitTimes();
+			}
+
+			@Override
+			public Admission admission() {
+				return callback.admission();
 			}
 
 			@Override

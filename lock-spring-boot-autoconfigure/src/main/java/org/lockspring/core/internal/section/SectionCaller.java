@@ -1,6 +1,7 @@
 package org.lockspring.core.internal.section;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.fencing.FencingGuard;
 
 /**
  * The caller for which a critical section is opened. It runs the steps of the opening and
@@ -77,9 +79,10 @@ public abstract class SectionCaller implements Executor {
 
 		/**
 		 * Take part in a new lease.
-		 * @param admission notifies the participants
+		 * @param admission notifies the participants, and receives the guards that claim
+		 * in this transaction
 		 */
-		void enter(HeldLease lease, Runnable admission);
+		void enter(HeldLease lease, Consumer<List<? extends FencingGuard>> admission);
 
 	}
 

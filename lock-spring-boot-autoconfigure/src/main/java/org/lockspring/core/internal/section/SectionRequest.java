@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockSettings;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.core.internal.lease.LockEngine;
 
 /**
@@ -20,7 +21,8 @@ import org.lockspring.core.internal.lease.LockEngine;
  * shortest one
  * @param since when the wait times began
  */
-public record SectionRequest(List<LockRequest> requests, Use use, boolean separateWaitTimes, long since) {
+public record SectionRequest(List<LockRequest> requests, Use use, boolean separateWaitTimes, long since,
+		Admission admission) {
 
 	/**
 	 * Check the requests of a call that begins now. Of two requests for one key, the
@@ -31,11 +33,15 @@ public record SectionRequest(List<LockRequest> requests, Use use, boolean separa
 		engine.settings().limits().check(requests);
 		long now = engine.scheduler().now();
 		if (requests.size() == 1) {
-			return new SectionRequest(List.copyOf(requests), use, true, now);
+			return new SectionRequest(List.copyOf(requests), use, true, now, Admission.PLAIN);
 		}
 		Map<String, LockRequest> byKey = new TreeMap<>();
 		requests.forEach((request) -> byKey.merge(request.key(), request, SectionRequest::stricter));
-		return new SectionRequest(List.copyOf(byKey.values()), use, separateWaitTimes, now);
+		return new SectionRequest(List.copyOf(byKey.values()), use, separateWaitTimes, now, Admission.PLAIN);
+	}
+
+	public SectionRequest with(Admission admission) {
+		return new SectionRequest(this.requests, this.use, this.separateWaitTimes, this.since, admission);
 	}
 
 	private static LockRequest stricter(LockRequest one, LockRequest other) {

@@ -17,9 +17,9 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LeaseEvent;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.OnUnavailable;
-import org.lockspring.core.internal.hook.LeaseGroup;
+import org.lockspring.core.internal.hook.Admission;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.lease.LeaseObservers;
 import org.lockspring.core.internal.lease.LockEngine;
@@ -75,13 +75,13 @@ public final class Sections {
 	 * or that a participant keeps for it.
 	 * @return {@code null} if there is none
 	 */
-	@Nullable LockLease reenter(LockRequest request, SectionRequest.Use use) {
-		if (use == SectionRequest.Use.DETACHED) {
+	@Nullable LockLease reenter(LockRequest request, SectionRequest call) {
+		if (call.use() == SectionRequest.Use.DETACHED) {
 			return null;
 		}
 		List<LockLease> bound = CurrentLock.leases(request.key());
 		for (LockLease lease : bound) {
-			if (use == SectionRequest.Use.CALLBACK && lease instanceof SenderLease sent
+			if (call.use() == SectionRequest.Use.CALLBACK && lease instanceof SenderLease sent
 					&& sent.isOf(request.key(), this.engine.settings())) {
 				return sent.reenter();
 			}
@@ -93,10 +93,10 @@ public final class Sections {
 			}
 			return reenter(request, held);
 		}
-		for (LeaseParticipant participant : this.engine.participants()) {
+		for (LeaseHooks participant : this.engine.participants()) {
 			HeldLease kept = find(participant.kept(request.key()), true);
 			if (kept != null) {
-				this.engine.participants().forEach((each) -> each.reentering(kept));
+				this.engine.participants().forEach((each) -> each.reentering(kept, call.admission()));
 				return reenter(request, kept);
 			}
 		}
@@ -158,13 +158,13 @@ public final class Sections {
 	 * Let the participants prepare for a request.
 	 * @throws LockUnavailableException if the application is shutting down
 	 */
-	public void prepare(LockRequest request) {
+	public void prepare(LockRequest request, Admission admission) {
 		requireOpen(request);
 		if (!this.granting && CurrentLock.leases().isEmpty()) {
 			throw LockCoordinator.shuttingDown(request);
 		}
 		this.shared.admit(request, this.engine.reporter());
-		this.engine.participants().forEach((participant) -> participant.acquiring(request));
+		this.engine.participants().forEach((participant) -> participant.acquiring(request, admission));
 	}
 
 	/**
@@ -179,17 +179,15 @@ public final class Sections {
 
 	/**
 	 * Let a lease begin, or release it if a participant refuses it.
-	 * @param group {@code null} if the call acquires no other lease
 	 * @throws RuntimeException if the caller does not get the lock
 	 */
-	void admit(HeldLease lease, @Nullable LeaseGroup group, SectionCaller.@Nullable Transaction transaction) {
-		Runnable admission = (group != null) ? () -> group.add(lease, () -> admit(lease)) : () -> admit(lease);
+	void admit(HeldLease lease, Admission admission, SectionCaller.@Nullable Transaction transaction) {
 		try {
 			if (transaction != null) {
-				transaction.enter(lease, admission);
+				transaction.enter(lease, (guards) -> admit(lease, admission.joining(guards)));
 			}
 			else {
-				admission.run();
+				admit(lease, admission);
 			}
 		}
 		catch (Throwable ex) {
@@ -204,9 +202,9 @@ public final class Sections {
 		lease.leaveNow().join();
 	}
 
-	private void admit(HeldLease lease) {
+	private void admit(HeldLease lease, Admission admission) {
 		requireOpen(lease.request());
-		this.engine.participants().forEach((participant) -> participant.acquired(lease));
+		this.engine.participants().forEach((participant) -> participant.acquired(lease, admission));
 	}
 
 	/** Return whether a participant has removed the cause of a refusal. */

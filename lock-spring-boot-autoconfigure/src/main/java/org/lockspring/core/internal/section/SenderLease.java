@@ -11,13 +11,12 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.internal.StoredNames;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockSettings;
-import org.lockspring.core.ManagedLease;
-import org.lockspring.core.internal.hook.WatchedLease;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.lease.TokenUse;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Reporter;
 
 /**
@@ -25,7 +24,7 @@ import org.lockspring.internal.report.Reporter;
  * whether the sender still holds the lock, so the lease is valid until a guard refuses
  * the token.
  */
-public final class SenderLease implements ManagedLease, WatchedLease {
+public final class SenderLease implements ManagedLease {
 
 	private final LockRequest request;
 
@@ -35,12 +34,11 @@ public final class SenderLease implements ManagedLease, WatchedLease {
 
 	private final CompletableFuture<LockLostException> loss = new CompletableFuture<>();
 
-	private final List<? extends LeaseParticipant> participants;
+	private final List<LeaseHooks> participants;
 
 	private final TokenUse tokenUse;
 
-	public SenderLease(String key, String name, FencingToken token, List<? extends LeaseParticipant> participants,
-			Reporter reporter) {
+	public SenderLease(String key, String name, FencingToken token, List<LeaseHooks> participants, Reporter reporter) {
 		this.tokenUse = new TokenUse(reporter, participants);
 		this.participants = participants;
 		this.request = LockRequest.of(key).withMode(LockMode.CORRECTNESS);
@@ -92,6 +90,16 @@ public final class SenderLease implements ManagedLease, WatchedLease {
 	public FencingToken fencingToken() {
 		this.tokenUse.read();
 		return this.token;
+	}
+
+	@Override
+	public boolean isFromStore() {
+		return true;
+	}
+
+	@Override
+	public void expectNoWrite() {
+		this.tokenUse.read();
 	}
 
 	@Override
@@ -188,7 +196,7 @@ public final class SenderLease implements ManagedLease, WatchedLease {
 	@Override
 	public void entering() {
 		if (!CurrentLock.leases(key()).contains(this)) {
-			this.participants.forEach((participant) -> participant.entering(this));
+			this.participants.forEach((participant) -> participant.entering(List.of(this)));
 		}
 	}
 

@@ -1,5 +1,6 @@
 package org.lockspring.core.internal.section;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,7 +41,7 @@ final class TaskLocks {
 		}
 		// The task may have read data before its turn, and its transaction occupies the
 		// lease too
-		this.engine.participants().forEach((participant) -> participant.entering(lease));
+		this.engine.participants().forEach((participant) -> participant.entering(List.of(lease)));
 		if (lease.turns().ofThisThread() > 1) {
 			task.report(false, "inside a transaction that may have read data before the submitter's commit");
 		}

@@ -8,15 +8,14 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.TrackedLease;
-import org.lockspring.core.internal.hook.EarlyRefresh;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.ManagedLease;
 
 /**
  * The lease of a lock that belongs to a transaction. Nothing can end it before the
  * transaction does.
  */
-final class TransactionLease implements TrackedLease, EarlyRefresh.Carrier {
+final class TransactionLease implements ManagedLease {
 
 	/** No lease of a store lasts longer. */
 	private static final Duration LONGEST = Duration.ofDays(365);
@@ -27,16 +26,13 @@ final class TransactionLease implements TrackedLease, EarlyRefresh.Carrier {
 
 	private final FencingToken token;
 
-	private final @Nullable EarlyRefresh earlyRefresh;
-
 	private final Thread thread = Thread.currentThread();
 
 	private final AtomicLong commits = new AtomicLong();
 
 	private volatile boolean ended;
 
-	TransactionLease(LockRequest request, String name, FencingToken token, @Nullable EarlyRefresh earlyRefresh) {
-		this.earlyRefresh = earlyRefresh;
+	TransactionLease(LockRequest request, String name, FencingToken token) {
 		this.request = request;
 		this.name = name;
 		this.token = token;
@@ -109,13 +105,13 @@ final class TransactionLease implements TrackedLease, EarlyRefresh.Carrier {
 	}
 
 	@Override
-	public long commits() {
-		return this.commits.get();
+	public boolean belongsToTransaction() {
+		return true;
 	}
 
 	@Override
-	public @Nullable EarlyRefresh earlyRefresh() {
-		return this.earlyRefresh;
+	public long commits() {
+		return this.commits.get();
 	}
 
 	void end() {

@@ -23,12 +23,11 @@ import org.lockspring.LockRequest;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LeaseEvent;
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.internal.hook.EarlyRefresh;
-import org.lockspring.core.internal.hook.LeaseGroup;
+import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.lease.LeaseObservers;
 import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.fencing.FencingToken;
@@ -43,14 +42,13 @@ public final class TransactionSections {
 
 	private final LockSettings settings;
 
-	private final List<? extends LeaseParticipant> participants;
+	private final List<LeaseHooks> participants;
 
 	private final StoredNames names;
 
 	private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
 
-	public TransactionSections(TransactionLocks locks, LockSettings settings,
-			List<? extends LeaseParticipant> participants) {
+	public TransactionSections(TransactionLocks locks, LockSettings settings, List<LeaseHooks> participants) {
 		this.locks = locks;
 		this.settings = settings;
 		this.participants = participants;
@@ -127,8 +125,8 @@ public final class TransactionSections {
 						begun.run();
 						observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
 						requests.forEach((name, request) -> leases
-							.add(new TransactionLease(request, name, tokens.get(leases.size()), early)));
-						return run(leases, callback);
+							.add(new TransactionLease(request, name, tokens.get(leases.size()))));
+						return run(leases, early != null && early.isCurrent(), callback);
 					}));
 		}
 		catch (Throwable ex) {
@@ -167,23 +165,18 @@ public final class TransactionSections {
 	}
 
 	private @Nullable EarlyRefresh earlyRefresh(SortedMap<String, LockRequest> requests) {
-		List<? extends LeaseParticipant> readers = this.participants.stream()
-			.filter((participant) -> participant instanceof EarlyRefresh.Participant && participant.keepsData())
-			.toList();
+		List<LeaseHooks> readers = this.participants.stream().filter(LeaseHooks::keepsData).toList();
 		return readers.isEmpty() ? null : new EarlyRefresh(() -> {
 			LockLease wanted = new NoLease(Objects.requireNonNull(requests.get(requests.firstKey())));
-			for (LeaseParticipant reader : readers) {
-				reader.locked(wanted);
-				reader.leaving(wanted);
-			}
+			readers.forEach((reader) -> reader.refreshEarly(wanted));
 		});
 	}
 
-	private <T extends @Nullable Object, E extends Throwable> T run(List<TransactionLease> leases,
+	private <T extends @Nullable Object, E extends Throwable> T run(List<TransactionLease> leases, boolean refreshed,
 			LockCallback<T, E> callback) throws E {
 		List<CurrentLock.Scope> scopes = leases.stream().map(CurrentLock::bind).toList();
 		try {
-			this.participants.forEach((participant) -> LeaseGroup.forEach(leases, participant::locked));
+			this.participants.forEach((participant) -> participant.locked(leases, refreshed));
 			return callback.doWithLock(leases.get(leases.size() - 1));
 		}
 		finally {

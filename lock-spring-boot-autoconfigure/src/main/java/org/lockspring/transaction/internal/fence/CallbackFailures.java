@@ -2,7 +2,6 @@ package org.lockspring.transaction.internal.fence;
 
 import java.time.Duration;
 
-import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.internal.hook.CompletedCaller;
 import org.lockspring.core.internal.hook.DefaultWait;
 import org.lockspring.core.internal.hook.FailureListener;
@@ -15,13 +14,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * Tells a committed transaction about the locks that fail in its callbacks, and lets them
  * wait for a caller whose next attempt would repeat the commit.
  */
-public record CallbackFailures()
-		implements
-			LeaseParticipant,
-			FailureListener,
-			DefaultWait,
-			CompletedCaller,
-			AopInfrastructureBean {
+public record CallbackFailures() implements FailureListener, DefaultWait, CompletedCaller, AopInfrastructureBean {
 
 	@Override
 	public Duration leastWaitTime() {

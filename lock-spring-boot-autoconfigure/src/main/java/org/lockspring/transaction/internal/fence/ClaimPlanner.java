@@ -10,8 +10,8 @@ import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
-import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.CheckingGuard;
 import org.lockspring.transaction.internal.ClaimWait;
 import org.lockspring.transaction.internal.TransactionState;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.TransactionCallbacks;
 
 import org.springframework.transaction.TransactionExecution;

@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.Memo;
 import org.lockspring.internal.report.Report;
 import org.lockspring.transaction.internal.CallerTransactions;

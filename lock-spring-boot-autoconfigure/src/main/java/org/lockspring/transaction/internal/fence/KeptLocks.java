@@ -4,7 +4,7 @@ import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.JoinedLocks;
 import org.lockspring.transaction.internal.TransactionCallbacks;

@@ -3,9 +3,8 @@ package org.lockspring.transaction.internal.fence;
 import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
-import org.lockspring.core.ManagedLease;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.report.TerminationObserver;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.CheckingGuard;
 import org.lockspring.transaction.internal.Claimant;
 
@@ -38,9 +37,7 @@ record LeaseClaimant(ManagedLease lease, long commitsBefore) implements Claimant
 
 	@Override
 	public void endedStaleTransaction() {
-		if (this.lease.acquisition() instanceof TerminationObserver observer) {
-			observer.endedStaleTransaction();
-		}
+		this.lease.acquisition().endedStaleTransaction();
 	}
 
 	@Override

@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.internal.Memo;
 import org.lockspring.transaction.internal.CallerTransactions;
 import org.lockspring.transaction.internal.TerminationState;
@@ -65,7 +66,7 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 		// A re-entry renews the caller's claim, which needs the caller's connection
 		keys.stream()
 			.flatMap((key) -> this.releases.stream().flatMap((release) -> release.kept(key).stream()))
-			.forEach((lease) -> this.fences.forEach((fence) -> fence.reentering(lease)));
+			.forEach((lease) -> this.fences.forEach((fence) -> fence.reentering(lease, Admission.PLAIN)));
 		PlatformTransactionManager manager = this.declarations.get().manager(method, type);
 		TransactionStatus scope = manager.getTransaction(NO_TRANSACTION);
 		try {

@@ -2,7 +2,7 @@ package org.lockspring.transaction.internal.fence;
 
 import java.util.concurrent.Executor;
 
-import org.lockspring.core.ManagedLease;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.TerminableClaim;
 import org.lockspring.transaction.internal.TransactionCallbacks;
