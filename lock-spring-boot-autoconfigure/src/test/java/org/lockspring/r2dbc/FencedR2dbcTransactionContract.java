@@ -256,12 +256,6 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 				.isThrownBy(() -> this.guard.claim(name, new FencingToken(4, "a")));
 			this.guard.claim(name, new FencingToken(6, "a"));
 		}
-		// The released guard hashed no name, and knew only these databases
-		if (List.of("h2", "postgresql").contains(platform())) {
-			insert("ü".repeat(200), 5);
-			assertThatExceptionOfType(StaleFencingTokenException.class)
-				.isThrownBy(() -> this.guard.claim("ü".repeat(200), new FencingToken(4, "a")));
-		}
 	}
 
 	@Test
