@@ -1,6 +1,6 @@
 package org.lockspring.transaction.internal;
 
-/** The database's answer to a borrower about the claim of another transaction. */
+/** The resource's answer to a borrower about the claim of another transaction. */
 public enum ClaimStatus {
 
 	/** The claim is in force. */
@@ -15,7 +15,7 @@ public enum ClaimStatus {
 	 */
 	DOUBTFUL,
 
-	/** The claim has no witness that the borrower could find. */
+	/** The resource cannot tell another transaction about the claim. */
 	NONE
 
 }

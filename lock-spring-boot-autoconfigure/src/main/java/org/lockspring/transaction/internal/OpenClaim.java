@@ -2,25 +2,39 @@ package org.lockspring.transaction.internal;
 
 import java.util.function.BooleanSupplier;
 
-/**
- * The claim of an open transaction. {@link #run} repeats it on that transaction's
- * connection, and so disturbs the application's streams and statements there.
- */
-public interface OpenClaim extends Runnable {
+/** The claim of an open transaction, which other transactions of its lease can borrow. */
+@FunctionalInterface
+public interface OpenClaim {
 
 	/**
-	 * Ask the database whether the claim is in force, in the calling thread's
+	 * Repeat the claim on its transaction's connection, and fail unless it is in force.
+	 * This disturbs the application's streams and statements there. Any thread may call
+	 * it.
+	 */
+	void repeat();
+
+	/**
+	 * Ask the resource whether the claim is in force, in the calling thread's
 	 * transaction. That must be another one than the claim's.
-	 * @param confirmed asks the lock store, if the database cannot rule out that it is
+	 * @param confirmed asks the lock store, if the resource cannot rule out that it is
 	 * rolling the claim back
 	 * @throws org.lockspring.LockUnavailableException if neither confirms the claim
 	 */
-	ClaimStatus ask(BooleanSupplier confirmed);
+	default ClaimStatus status(BooleanSupplier confirmed) {
+		return ClaimStatus.NONE;
+	}
 
 	/**
-	 * Return whether the isolation level is above READ COMMITTED. Only for the thread of
-	 * the transaction, while it is the current one. May ask the database.
+	 * Return whether the isolation level is known to be above READ COMMITTED. Only for
+	 * the thread of the transaction, while it is the current one. May ask the resource.
 	 */
-	boolean keepsSnapshot();
+	default boolean keepsSnapshot() {
+		return false;
+	}
+
+	/** Return the checks with which another transaction can rely on this claim. */
+	default LoanChecks lend(BorrowedClaim loan, Claimant borrower) {
+		return () -> loan.pin() && loan.verify(loan.status());
+	}
 
 }

@@ -7,35 +7,34 @@ import java.util.function.Supplier;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
-import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.BorrowedClaim;
 import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.LoanChecks;
 import org.lockspring.transaction.internal.OpenClaim;
-import org.lockspring.transaction.internal.TerminableClaim;
 
 import org.springframework.dao.DataAccessException;
 
 /**
  * An open claim of a {@link MarkedTransaction}.
  *
- * @param session runs statements in the transaction of the calling thread
- * @param current returns that transaction
+ * @param current returns the transaction of the calling thread
  * @param sameDatabase whether that transaction is known to use the database of this one
  */
-record MarkedClaim(OpenClaim open, Witness witness, FenceClaim claim, MarkedTransaction transaction,
-		JdbcSession session, Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase,
-		TerminationRights rights) implements TerminableClaim {
+record MarkedClaim(WitnessedClaim open, FenceClaim claim, MarkedTransaction transaction,
+		Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase,
+		TerminationRights rights) implements OpenClaim {
 
 	@Override
-	public void run() {
-		this.open.run();
+	public void repeat() {
+		this.open.repeat();
 	}
 
 	@Override
-	public ClaimStatus ask(BooleanSupplier confirmed) {
-		return this.open.ask(confirmed);
+	public ClaimStatus status(BooleanSupplier confirmed) {
+		return this.open.status(confirmed);
 	}
 
 	@Override
@@ -44,31 +43,49 @@ record MarkedClaim(OpenClaim open, Witness witness, FenceClaim claim, MarkedTran
 	}
 
 	@Override
-	public boolean markBorrower(Claimant claimant) {
+	public LoanChecks lend(BorrowedClaim loan, Claimant borrower) {
+		return new MarkedLoan(this, loan, borrower);
+	}
+
+	/**
+	 * Mark the thread's transaction as a borrower of this claim. Successors then end this
+	 * claim's transaction only after the marked one.
+	 * @return {@code false} if the mark could not be set
+	 */
+	boolean markBorrower(Claimant claimant) {
 		return this.current.get()
-			.map((borrower) -> send(() -> borrower.borrowFrom(this.transaction, this.claim, claimant, this.session)))
+			.map((borrower) -> send(
+					() -> borrower.borrowFrom(this.transaction, this.claim, claimant, this.open.session())))
 			.orElse(false);
 	}
 
-	@Override
-	public boolean passGate() {
-		return send(() -> this.transaction.passGate(this.session));
+	/**
+	 * Return whether every successor in the thread's database will see the mark that has
+	 * just been set. One may have looked already.
+	 */
+	boolean passGate() {
+		return send(() -> this.transaction.passGate(this.open.session()));
 	}
 
-	@Override
-	public boolean isInSameDatabase() {
+	/** Return whether the thread's transaction is known to use the claim's database. */
+	boolean isInSameDatabase() {
 		return this.sameDatabase.getAsBoolean();
 	}
 
-	@Override
-	public boolean exemptFromOutside(BooleanSupplier confirmed) {
+	/**
+	 * Exempt the claim's transaction from termination with a connection of the library,
+	 * at least until the callbacks of the thread's transaction are over.
+	 * @param confirmed as for {@link #status}
+	 * @return {@code false} unless the claim is exempt, and in force
+	 */
+	boolean exemptFromOutside(BooleanSupplier confirmed) {
 		// The witness also shows that the connection leads to the claim's database
-		return !this.witness.equals(Witness.NONE) && this.transaction.exemptFromOutside(this.claim,
-				(outside) -> this.witness.ask(outside, confirmed) == ClaimStatus.HELD);
+		return !this.open.witness().equals(Witness.NONE) && this.transaction.exemptFromOutside(this.claim,
+				(outside) -> this.open.witness().ask(outside, confirmed) == ClaimStatus.HELD);
 	}
 
-	@Override
-	public void reportUnprotectedCallbacks(LockLease lease) {
+	/** Report that the thread's callbacks will run without an exemption. */
+	void reportUnprotectedCallbacks(LockLease lease) {
 		this.rights.reportUnprotectedCallbacks(lease);
 	}
 
@@ -82,22 +99,25 @@ record MarkedClaim(OpenClaim open, Witness witness, FenceClaim claim, MarkedTran
 		}
 	}
 
-	@Override
-	public void repeat(boolean marked) {
-		if (!marked && !this.transaction.exempt(this.claim)) {
+	/** Exempt the claim's transaction on its own connection, and repeat the claim. */
+	void exemptAndRepeat() {
+		if (!this.transaction.exempt(this.claim)) {
 			throw new LockLostException("A newer holder is ending the transaction that has claimed "
 					+ LockRequest.describe(this.claim.resource()));
 		}
-		run();
+		repeat();
 	}
 
-	@Override
-	public boolean isDisconnected(boolean ask) {
-		return !this.transaction.isConnected(ask);
+	boolean isKnownDisconnected() {
+		return this.transaction.isKnownDisconnected();
 	}
 
-	@Override
-	public boolean hasNoSuccessor() {
+	boolean probeDisconnected() {
+		return this.transaction.probeDisconnected();
+	}
+
+	/** Return whether the store confirms every lease for which it could be ended. */
+	boolean hasNoSuccessor() {
 		return this.transaction.hasNoSuccessor();
 	}
 

@@ -191,19 +191,30 @@ final class MarkedTransaction implements TerminableTransaction {
 	@Override
 	public Optional<Claimant> findLoss(boolean failed) {
 		this.outside.end();
-		return isConnected(failed) ? Optional.empty()
-				: this.terminableFor.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst();
+		boolean disconnected = failed ? probeDisconnected() : isKnownDisconnected();
+		return disconnected
+				? this.terminableFor.values().stream().filter((claimant) -> !claimant.isConfirmed()).findFirst()
+				: Optional.empty();
 	}
 
-	/** Return what the driver knows of the connection, or finds out if asked to. */
-	boolean isConnected(boolean ask) {
+	/** Return whether the driver has seen the connection end. Sends nothing. */
+	boolean isKnownDisconnected() {
 		try {
-			// A driver may have reconnected, but the pool has seen the error
-			return ask ? !this.pooled.isClosed() && this.physical.isValid((int) MarkStatements.GRACE.toSeconds())
-					: !this.physical.isClosed();
+			return this.physical.isClosed();
 		}
 		catch (SQLException ex) {
-			return false;
+			return true;
+		}
+	}
+
+	/** Find out on the connection whether it has ended. */
+	boolean probeDisconnected() {
+		try {
+			// A driver may have reconnected, but the pool has seen the error
+			return this.pooled.isClosed() || !this.physical.isValid((int) MarkStatements.GRACE.toSeconds());
+		}
+		catch (SQLException ex) {
+			return true;
 		}
 	}
 
@@ -211,7 +222,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	public void committed() {
 		this.outside.end();
 		try {
-			if (!this.statements.terminatesAtOnce() && this.pooled.isClosed() && isConnected(false)) {
+			if (!this.statements.terminatesAtOnce() && this.pooled.isClosed() && !isKnownDisconnected()) {
 				this.rights.noteEarlyRelease();
 			}
 		}

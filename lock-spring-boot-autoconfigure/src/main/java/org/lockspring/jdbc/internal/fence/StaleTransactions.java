@@ -80,10 +80,11 @@ public final class StaleTransactions {
 	}
 
 	/** Let other transactions borrow a claim of the thread's transaction. */
-	public OpenClaim terminable(OpenClaim open, Witness witness, FenceClaim claim, JdbcSession session) {
+	public OpenClaim terminable(WitnessedClaim open, FenceClaim claim) {
+		JdbcSession session = open.session();
 		return current(session)
-			.<OpenClaim>map((transaction) -> new MarkedClaim(open, witness, claim, transaction, session,
-					() -> current(session), sameDatabase(session), this.rights))
+			.<OpenClaim>map((transaction) -> new MarkedClaim(open, claim, transaction, () -> current(session),
+					sameDatabase(session), this.rights))
 			.orElse(open);
 	}
 

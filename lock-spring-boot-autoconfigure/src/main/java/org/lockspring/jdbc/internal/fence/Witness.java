@@ -16,8 +16,8 @@ public interface Witness {
 	Witness NONE = (session, confirmed) -> ClaimStatus.NONE;
 
 	/**
-	 * As {@link org.lockspring.transaction.internal.OpenClaim#ask}, in the transaction of
-	 * a session. Any thread may call this.
+	 * As {@link org.lockspring.transaction.internal.OpenClaim#status}, in the transaction
+	 * of a session. Any thread may call this.
 	 */
 	ClaimStatus ask(JdbcSession session, BooleanSupplier confirmed);
 

@@ -7,11 +7,10 @@ import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.fencing.FencingGuard;
+import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.transaction.internal.CheckingGuard;
 import org.lockspring.transaction.internal.OpenClaim;
-import org.lockspring.transaction.internal.TerminableClaim;
+import org.lockspring.transaction.internal.TransactionGuard;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
@@ -29,7 +28,7 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  */
 final class Claim {
 
-	/** Repeats a claim without a witness on the connection of another thread. */
+	/** Repeats a claim on the connection of another thread. */
 	private static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final ClaimKey key;
@@ -40,8 +39,7 @@ final class Claim {
 
 	private final LeaseClaimant claimant;
 
-	/** The guard of the key, or the one that ends older holders for this lease. */
-	private final FencingGuard guard;
+	private final TransactionGuard guard;
 
 	private final SharedClaim own;
 
@@ -87,16 +85,16 @@ final class Claim {
 		if (this.loan == null) {
 			return role;
 		}
-		this.loan.begin(!this.plan.repeatsClaim());
+		this.loan.checks().begin(!this.plan.repeatsClaim());
 		return this.loan.isInner() ? role : Role.BORROWER;
 	}
 
-	private Runnable firstClaim() {
-		if (this.plan.lookup() == ClaimPlan.Lookup.WITH_CLAIM && this.guard instanceof CheckingGuard checking) {
-			Runnable repetition = checking.claimAndCheckCommits(this.key.resource(), this.key.token());
-			if (repetition != null) {
+	private OpenClaim firstClaim() {
+		if (this.plan.lookup() == ClaimPlan.Lookup.WITH_CLAIM) {
+			OpenClaim checked = this.guard.claimAndCheckCommits(this.key.resource(), this.key.token());
+			if (checked != null) {
 				this.lookedUp = true;
-				return repetition;
+				return checked;
 			}
 		}
 		return claim(this.plan.comparesSnapshot());
@@ -127,10 +125,10 @@ final class Claim {
 			// First, because a borrower's repetition may still find the connection lost
 			close();
 			if (this.plan.repeatsClaim()) {
-				this.guard.claim(this.key.resource(), this.key.token());
+				this.guard.claim(this.key.resource(), this.key.token(), Admission.PLAIN);
 			}
 		}
-		else if (!borrow(Loan::secure)) {
+		else if (!borrow((offered) -> offered.checks().secure())) {
 			send(() -> claim(false));
 			close();
 		}
@@ -168,20 +166,15 @@ final class Claim {
 	}
 
 	private Loan loanOf(SharedClaim other) {
-		// No successor can end one part of a transaction
-		return other.hasTransactionOf(this.own) ? new Loan(other, false, REPETITIONS) : loanOf(other, this.claimant);
-	}
-
-	private static Loan loanOf(SharedClaim other, LeaseClaimant borrower) {
-		return (other.repetition() instanceof TerminableClaim terminable)
-				? new TerminableLoan(other, REPETITIONS, terminable, borrower) : new Loan(other, true, REPETITIONS);
+		return other.hasTransactionOf(this.own) ? Loan.inSameTransaction(other, REPETITIONS)
+				: Loan.of(other, this.claimant, REPETITIONS);
 	}
 
 	/** Return whether an open claim protects writes that belong to no transaction. */
 	static boolean coversTrailingWrites(@Nullable SharedClaim open) {
 		try {
 			return open != null && open.isLendable()
-					&& loanOf(open, new LeaseClaimant(open.lease())).coversTrailingWrites();
+					&& Loan.of(open, new LeaseClaimant(open.lease()), REPETITIONS).checks().coversTrailingWrites();
 		}
 		catch (StaleFencingTokenException | LockUnavailableException ex) {
 			// The writes need their own claim, whose failure rolls them back
@@ -189,12 +182,12 @@ final class Claim {
 		}
 	}
 
-	private Runnable claim(boolean comparesSnapshot) {
-		return this.guard.claimInTransaction(this.key.resource(), this.key.token(), comparesSnapshot);
+	private OpenClaim claim(boolean comparesSnapshot) {
+		return this.guard.openClaim(this.key.resource(), this.key.token(), comparesSnapshot);
 	}
 
 	/** Send a claim as its owner, and pass the guard's answer on to borrowers. */
-	private void send(Supplier<Runnable> request) {
+	private void send(Supplier<OpenClaim> request) {
 		this.owner = true;
 		try {
 			this.own.accept(request.get());
@@ -226,7 +219,7 @@ final class Claim {
 
 	/** Return whether the transaction, like its rivals, could miss such a record. */
 	boolean keepsSnapshot() {
-		return this.own.repetition() instanceof OpenClaim open && open.keepsSnapshot();
+		return this.own.claim().keepsSnapshot();
 	}
 
 	/**

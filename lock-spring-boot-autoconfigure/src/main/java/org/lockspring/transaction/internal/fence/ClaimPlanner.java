@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.ManagedLease;
-import org.lockspring.transaction.internal.CheckingGuard;
 import org.lockspring.transaction.internal.ClaimWait;
+import org.lockspring.transaction.internal.TransactionGuard;
 import org.lockspring.transaction.internal.TransactionState;
 import org.lockspring.transaction.internal.fence.ClaimPlan.Fact;
 import org.lockspring.transaction.internal.fence.ClaimPlan.Occasion;
@@ -77,11 +77,7 @@ final class ClaimPlanner {
 			return;
 		}
 		Map<FencingGuard, ClaimWait> found = new LinkedHashMap<>();
-		for (FencingGuard guard : joining) {
-			if (guard instanceof CheckingGuard checking) {
-				found.put(guard, checking.waitBeforeBegin());
-			}
-		}
+		joining.forEach((guard) -> found.put(guard, TransactionGuard.of(guard).waitBeforeBegin()));
 		this.waits.put(declared, found);
 		this.sufficient.put(declared, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
 	}

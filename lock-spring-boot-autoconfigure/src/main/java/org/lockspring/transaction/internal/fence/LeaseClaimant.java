@@ -5,8 +5,8 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.ManagedLease;
-import org.lockspring.transaction.internal.CheckingGuard;
 import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.TransactionGuard;
 
 /**
  * A lease as the guards of one transaction see it.
@@ -20,8 +20,8 @@ record LeaseClaimant(ManagedLease lease, long commitsBefore) implements Claimant
 	}
 
 	/** Return the guard that takes the claims of this lease. */
-	FencingGuard at(FencingGuard guard) {
-		return (guard instanceof CheckingGuard checking) ? checking.terminatingFor(this).orElse(guard) : guard;
+	TransactionGuard at(FencingGuard guard) {
+		return TransactionGuard.of(guard).forLease(this);
 	}
 
 	@Override

@@ -6,26 +6,30 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.Timeouts;
+import org.lockspring.transaction.internal.BorrowedClaim;
 import org.lockspring.transaction.internal.ClaimStatus;
-import org.lockspring.transaction.internal.OpenClaim;
+import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.LoanChecks;
 
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
  * <p>
  * An error can undo the claim, so the borrower asks the database about it before its
  * commit. The owner then cannot end before the borrower has: it is either an outer
- * transaction of the same thread, or {@linkplain SharedClaim#pin pinned}. If a successor
- * may end the owner's transaction, that takes a {@link TerminableLoan}.
+ * transaction of the same thread, or {@linkplain SharedClaim#pin pinned}. The guard's
+ * {@link LoanChecks} may add further steps.
  * <p>
  * Only if the {@link ClaimStatus} does not decide, the borrower repeats the claim on the
  * owner's connection, which the application may be using.
  */
-class Loan {
+final class Loan implements BorrowedClaim {
 
 	/** How long to wait for the connection of another thread. */
 	private static final Duration MAX_WAIT = Duration.ofSeconds(10);
@@ -37,8 +41,7 @@ class Loan {
 
 	private final boolean inner;
 
-	/** Whether the borrower has its own transaction at the claim's guard. */
-	private final boolean separate;
+	private final LoanChecks checks;
 
 	private final Executor otherThreads;
 
@@ -47,43 +50,46 @@ class Loan {
 
 	private boolean recording;
 
-	Loan(SharedClaim lender, boolean separate, Executor otherThreads) {
-		this.separate = separate;
+	private Loan(SharedClaim lender, Executor otherThreads, Function<Loan, LoanChecks> checks) {
 		this.otherThreads = otherThreads;
 		this.lender = lender;
 		this.inner = lender.isOfThisThread();
+		this.checks = checks.apply(this);
 	}
 
-	final SharedClaim lender() {
+	/** Lend a claim to another transaction of the guard's resource. */
+	static Loan of(SharedClaim lender, Claimant borrower, Executor otherThreads) {
+		return new Loan(lender, otherThreads, (loan) -> lender.claim().lend(loan, borrower));
+	}
+
+	/**
+	 * Lend a claim to a transaction that shares the owner's at the guard's resource. One
+	 * transaction cannot test its own locks, and no successor can end a part of it.
+	 */
+	static Loan inSameTransaction(SharedClaim lender, Executor otherThreads) {
+		return new Loan(lender, otherThreads, (loan) -> () -> loan.pin() && loan.verify(ClaimStatus.NONE));
+	}
+
+	SharedClaim lender() {
 		return this.lender;
 	}
 
-	final boolean isInner() {
+	@Override
+	public boolean isInner() {
 		return this.inner;
 	}
 
-	/**
-	 * Begin the loan, before the borrower's code runs.
-	 * @param lasting whether a statement that is sent now cannot be undone
-	 */
-	void begin(boolean lasting) {
+	LoanChecks checks() {
+		return this.checks;
 	}
 
-	/**
-	 * Keep the claim in force until {@link #end}.
-	 * @return {@code false} if it is too late for that
-	 */
-	boolean secure() {
-		return pin() && verify(ask(), this.lender.repetition(), this.lender.lease()::isConfirmed);
+	@Override
+	public ManagedLease lease() {
+		return this.lender.lease();
 	}
 
-	/** Return whether the claim protects writes that belong to no transaction. */
-	boolean coversTrailingWrites() {
-		return true;
-	}
-
-	/** Keep the owner's transaction open, unless it is too late for that. */
-	final boolean pin() {
+	@Override
+	public boolean pin() {
 		if (this.inner) {
 			return this.lender.isLendable();
 		}
@@ -93,22 +99,18 @@ class Loan {
 		return this.pinnedUntil != null;
 	}
 
-	final ClaimStatus ask() {
-		// One transaction cannot test its own locks
-		return (this.separate && this.lender.repetition() instanceof OpenClaim open)
-				? open.ask(this.lender.lease()::isConfirmed) : ClaimStatus.NONE;
+	@Override
+	public ClaimStatus status() {
+		return this.lender.claim().status(lease()::isConfirmed);
 	}
 
-	/**
-	 * Decide whether the pinned claim is in force, and unpin it otherwise.
-	 * @param repetition fails unless it is
-	 * @param confirmed asks the store instead, if the owner's connection is busy, and the
-	 * database has raised no doubt
-	 * @throws StaleFencingTokenException if a newer holder has claimed
-	 * @throws LockUnavailableException if the owner keeps its connection busy for too
-	 * long: it may be waiting for the borrower
-	 */
-	final boolean verify(ClaimStatus status, Runnable repetition, BooleanSupplier confirmed) {
+	@Override
+	public boolean verify(ClaimStatus status) {
+		return verify(status, this.lender.claim()::repeat, lease()::isConfirmed);
+	}
+
+	@Override
+	public boolean verify(ClaimStatus status, Runnable repetition, BooleanSupplier confirmed) {
 		boolean held = switch (status) {
 			case HELD -> true;
 			case LOST -> false;
@@ -145,20 +147,20 @@ class Loan {
 						+ "Let the threads that share a lease change different rows, or work one after the other")
 					.formatted(this.lender.ownerName(), MAX_WAIT.toSeconds()), ex, true);
 			}
-			return false; // an error has ended the owner's transaction, and thus the
-							// claim
+			// An error has ended the owner's transaction, and thus the claim
+			return false;
 		}
 	}
 
 	/** Return whether the borrower has to write the {@link InnerCommitRecord}. */
-	final boolean beginRecord() {
+	boolean beginRecord() {
 		boolean writes = this.lender.plan().needsRecord() && this.lender.innerCommit().begin();
 		this.recording |= writes;
 		return writes;
 	}
 
 	/** Called when the borrower's transaction has ended. */
-	final void end(boolean committed) {
+	void end(boolean committed) {
 		if (this.recording) {
 			this.recording = false;
 			this.lender.innerCommit().end(committed);
@@ -167,7 +169,8 @@ class Loan {
 	}
 
 	/** The owner must not return its connection while the repetition may still use it. */
-	final void unpin() {
+	@Override
+	public void unpin() {
 		if (this.pinnedUntil != null) {
 			var unused = this.pinnedUntil.whenComplete((done, failure) -> this.lender.unpin());
 			this.pinnedUntil = null;

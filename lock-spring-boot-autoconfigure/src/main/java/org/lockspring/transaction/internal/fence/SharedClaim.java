@@ -9,6 +9,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
+import org.lockspring.transaction.internal.OpenClaim;
 
 /**
  * What other transactions see of a {@link Claim}: the part that threads share.
@@ -58,11 +59,8 @@ final class SharedClaim {
 	/** Completes when it has no pin, and cannot get one any more. */
 	private final CompletableFuture<Void> unpinned = new CompletableFuture<>();
 
-	/**
-	 * Repeats the claim on the owner's connection, and fails if it is not in force. The
-	 * owner writes it before the state changes.
-	 */
-	private volatile Runnable repetition = () -> {
+	/** The guard's latest answer. The owner writes it before the state changes. */
+	private volatile OpenClaim claim = () -> {
 	};
 
 	/** The owner writes it before the state changes. */
@@ -82,8 +80,8 @@ final class SharedClaim {
 
 	// The owner
 
-	void accept(Runnable repetition) {
-		this.repetition = repetition;
+	void accept(OpenClaim claim) {
+		this.claim = claim;
 		move((state) -> (state == State.CLAIMING) ? State.HELD : state);
 	}
 
@@ -151,8 +149,8 @@ final class SharedClaim {
 		return Objects.requireNonNull(this.value.get()).state();
 	}
 
-	Runnable repetition() {
-		return this.repetition;
+	OpenClaim claim() {
+		return this.claim;
 	}
 
 	boolean wasRefused() {

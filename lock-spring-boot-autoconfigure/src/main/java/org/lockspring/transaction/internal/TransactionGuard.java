@@ -1,20 +1,32 @@
 package org.lockspring.transaction.internal;
 
-import java.util.Optional;
-
 import org.jspecify.annotations.Nullable;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 
-/** A fencing guard that offers the transaction fence more than the public interface. */
-public interface CheckingGuard {
+/** The claims of a {@link FencingGuard}, as the transaction fence makes them. */
+public interface TransactionGuard {
+
+	/** Return the view of any guard. */
+	static TransactionGuard of(FencingGuard guard) {
+		return (guard instanceof TransactionGuard own) ? own : new GuardAdapter(guard);
+	}
+
+	/**
+	 * Return this guard for the claims of one lease. They may end the transactions of
+	 * older holders, and let successors end their own.
+	 */
+	TransactionGuard forLease(Claimant claimant);
 
 	/**
 	 * As {@link FencingGuard#claim}, and again after advice that may choose another
 	 * database.
 	 */
 	void claim(String resource, FencingToken token, Admission admission);
+
+	/** As {@link FencingGuard#claimInTransaction}. */
+	OpenClaim openClaim(String resource, FencingToken token, boolean hasRead);
 
 	/**
 	 * Claim in the first statement of a transaction, and in the same request do what
@@ -27,12 +39,5 @@ public interface CheckingGuard {
 
 	/** Return the wait for later transactions with the timeout of the current one. */
 	ClaimWait waitBeforeBegin();
-
-	/**
-	 * Return this guard for the claims of one lease, which end the transactions of older
-	 * holders, and are {@linkplain TerminableClaim terminable} themselves.
-	 * @return empty if this guard ends no transactions
-	 */
-	Optional<FencingGuard> terminatingFor(Claimant claimant);
 
 }

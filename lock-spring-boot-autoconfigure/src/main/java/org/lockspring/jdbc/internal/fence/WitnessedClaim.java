@@ -1,0 +1,44 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+import javax.sql.DataSource;
+
+import org.lockspring.jdbc.internal.BorrowedConnection;
+import org.lockspring.jdbc.internal.ConnectionLocks;
+import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OpenTransaction;
+import org.lockspring.transaction.internal.ClaimStatus;
+import org.lockspring.transaction.internal.OpenClaim;
+
+/**
+ * The claim of an open JDBC transaction.
+ *
+ * @param connection the connection of that transaction
+ * @param session runs statements in the transaction of the calling thread
+ * @param repetition sends the claim through a data source
+ */
+public record WitnessedClaim(Connection connection, Witness witness, JdbcSession session,
+		Consumer<DataSource> repetition) implements OpenClaim {
+
+	@Override
+	public void repeat() {
+		ConnectionLocks.with(this.connection, () -> {
+			this.repetition.accept(new BorrowedConnection(OpenTransaction.unwrap(this.connection)));
+			return true;
+		});
+	}
+
+	@Override
+	public ClaimStatus status(BooleanSupplier confirmed) {
+		return this.witness.ask(this.session, confirmed);
+	}
+
+	@Override
+	public boolean keepsSnapshot() {
+		return OpenTransaction.keepsSnapshot(this.connection);
+	}
+
+}
