@@ -70,7 +70,7 @@ final class FencedStatement implements InvocationHandler {
 				this.target.setFetchSize(0);
 				return this.transaction.run(call);
 			}
-			if (!TransactionState.isFollowed()) {
+			if (!TransactionState.current().isFollowed()) {
 				this.reporter.report(ForeignTransactions.writesUnder(lease));
 			}
 		}

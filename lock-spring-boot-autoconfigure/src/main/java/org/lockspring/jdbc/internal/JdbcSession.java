@@ -323,14 +323,16 @@ public final class JdbcSession implements TransactionSession {
 		BooleanSupplier ask = () -> withConnection(
 				Connection::getTransactionIsolation) >= Connection.TRANSACTION_REPEATABLE_READ;
 		return OpenTransaction.isCurrent(this.dataSource)
-				? TransactionState.askOnce(List.of("keeps snapshot", this.dataSource), ask) : ask.getAsBoolean();
+				? TransactionState.current().askOnce(List.of("keeps snapshot", this.dataSource), ask)
+				: ask.getAsBoolean();
 	}
 
 	/** As {@link SqlDialect#mayHaveStaleSnapshot}. A snapshot lasts until the end. */
 	public boolean mayHaveStaleSnapshot() {
 		BooleanSupplier ask = () -> dialect().mayHaveStaleSnapshot(this);
 		return OpenTransaction.isCurrent(this.dataSource)
-				? TransactionState.askUntilTrue(List.of("has snapshot", this.dataSource), ask) : ask.getAsBoolean();
+				? TransactionState.current().askUntilTrue(List.of("has snapshot", this.dataSource), ask)
+				: ask.getAsBoolean();
 	}
 
 	public SqlError classify(SQLException ex) {

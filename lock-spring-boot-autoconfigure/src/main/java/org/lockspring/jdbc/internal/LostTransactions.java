@@ -52,7 +52,9 @@ public final class LostTransactions {
 			if (connection.isClosed() || connection.getAutoCommit()) {
 				return;
 			}
-			TransactionState.status().ifPresent((status) -> TransactionState.checkLast(new Check(status, "")));
+			TransactionState.current()
+				.status()
+				.ifPresent((status) -> TransactionState.current().checkLast(new Check(status, "")));
 			logger.warn("A statement of the lock has failed, and its transaction may be lost. The connection is "
 					+ "closed, so that the rest of the transaction cannot commit: " + error.getMessage());
 			// Some drivers ignore the abort, and one with a pool takes a close for a
@@ -71,9 +73,10 @@ public final class LostTransactions {
 	 * read-only transaction has nothing to lose.
 	 */
 	public static void checkBeforeCommit() {
-		TransactionState.status()
+		TransactionState.current()
+			.status()
 			.filter((status) -> !status.isReadOnly())
-			.ifPresent((status) -> TransactionState.checkLast(new Check(status, "SELECT 1")));
+			.ifPresent((status) -> TransactionState.current().checkLast(new Check(status, "SELECT 1")));
 	}
 
 	/**

@@ -41,12 +41,14 @@ final class ChangesAfterCommit implements TransactionSynchronization {
 	/** Watch the thread's transaction, unless that has been done for another lock. */
 	static void watch(LockLease lease, Supplier<List<ManagedEntities>> contexts, Reporter reporter) {
 		ManagedLease managed = ManagedLease.of(lease);
-		if (managed.isFromStore() && lease.mode() == LockMode.CORRECTNESS && TransactionState.isOpen()) {
-			TransactionCallbacks.current().ifPresent((callbacks) -> callbacks.state(ChangesAfterCommit.class, () -> {
-				ChangesAfterCommit watcher = new ChangesAfterCommit(managed, contexts.get(), reporter);
-				callbacks.registerFirst(watcher);
-				return watcher;
-			}));
+		if (managed.isFromStore() && lease.mode() == LockMode.CORRECTNESS && TransactionState.current().isOpen()) {
+			TransactionState.current()
+				.callbacks()
+				.ifPresent((callbacks) -> callbacks.state(ChangesAfterCommit.class, () -> {
+					ChangesAfterCommit watcher = new ChangesAfterCommit(managed, contexts.get(), reporter);
+					callbacks.registerFirst(watcher);
+					return watcher;
+				}));
 		}
 	}
 

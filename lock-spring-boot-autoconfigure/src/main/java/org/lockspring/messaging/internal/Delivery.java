@@ -9,20 +9,28 @@ import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
+import org.lockspring.transaction.internal.TransactionState;
 import org.lockspring.transaction.internal.TransactionWatcher;
 
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * What one call of a listener has done so far. It belongs to the container's thread, on
  * which transactions and {@code once} methods report to it.
  */
-public final class Delivery extends TransactionWatcher {
+public final class Delivery implements TransactionWatcher {
 
 	/** Well below the five minutes after which Kafka gives up on a consumer. */
 	public static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+
+	/**
+	 * Every listener container depends on spring-tx, but other applications may lack it.
+	 */
+	private static final boolean POSSIBLE = ClassUtils.isPresent("org.springframework.transaction.TransactionStatus",
+			Delivery.class.getClassLoader());
 
 	private final UnfinishedRuns unfinished;
 
@@ -55,16 +63,26 @@ public final class Delivery extends TransactionWatcher {
 
 	/** Return the delivery of this thread; {@code null} outside a guarded listener. */
 	public static @Nullable Delivery current() {
-		return (ofThread() instanceof Delivery delivery) ? delivery : null;
+		return (POSSIBLE && TransactionState.current().watcher().orElse(null) instanceof Delivery delivery) ? delivery
+				: null;
+	}
+
+	void bind() {
+		TransactionState.current().setWatcher(this);
+	}
+
+	/** Detach the delivery of this thread, if it has one. */
+	public static void unbind() {
+		TransactionState.current().setWatcher(null);
 	}
 
 	@Override
-	protected void begun(TransactionStatus status) {
+	public void begun(TransactionStatus status) {
 		this.transactions.add(status);
 	}
 
 	@Override
-	protected void committed() {
+	public void committed() {
 		this.commits++;
 	}
 

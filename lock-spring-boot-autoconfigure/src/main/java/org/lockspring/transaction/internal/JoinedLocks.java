@@ -40,7 +40,7 @@ public final class JoinedLocks {
 	 * @param method the locked method; empty for the call of a template
 	 */
 	public static void checkStreaming(Throwable failure, Reporter reporter, String method, String key) {
-		if (TransactionState.isOpen() && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+		if (TransactionState.current().isOpen() && Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
 			.anyMatch((cause) -> String.valueOf(cause.getMessage()).contains(STREAMING))) {
 			report(reporter, TransactionSynchronizationManager.getCurrentTransactionName(), false, key,
 					"a lock joins the open transaction while that streams a result, so the lock's statements fail on its "

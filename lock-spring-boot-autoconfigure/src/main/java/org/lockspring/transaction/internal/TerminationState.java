@@ -1,24 +1,17 @@
 package org.lockspring.transaction.internal;
 
-import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-
 import org.jspecify.annotations.Nullable;
 
-import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 
 /**
- * The part of a {@link TransactionState} that exists only if a successor may end the
+ * The part of a {@link TrackedTransaction} that exists only if a successor may end the
  * transaction.
  */
-public final class TerminationState {
+final class TerminationState {
 
 	private final TerminableTransaction transaction;
 
-	/** The exception for the caller if a successor has ended the transaction. */
 	private @Nullable RuntimeException termination;
 
 	/** Whether no other transaction has begun since this one was last suspended. */
@@ -30,76 +23,23 @@ public final class TerminationState {
 		this.transaction = transaction;
 	}
 
-	/**
-	 * Let successors end one of the thread's transactions.
-	 * @param which selects the transaction
-	 * @param factory is called once for each transaction
-	 * @return empty if the library would not learn of the transaction's end
-	 */
-	public static Optional<TerminableTransaction> terminable(Predicate<TransactionStatus> which,
-			Supplier<TerminableTransaction> factory) {
-		for (TransactionState state = TransactionState.innermost(); state != null; state = state.outer()) {
-			if (state.isOpenAnd(which)) {
-				return Optional.of(state.makeTerminable(factory).transaction);
-			}
+	TerminableTransaction transaction() {
+		return this.transaction;
+	}
+
+	/** Return the exception for the caller if a successor has ended the transaction. */
+	@Nullable RuntimeException termination() {
+		return this.termination;
+	}
+
+	void afterSuspensionAlone(Runnable action) {
+		if (this.afterSuspensionAlone == null) {
+			this.afterSuspensionAlone = action;
 		}
-		return Optional.empty();
 	}
 
-	/**
-	 * Return a check whether the thread's innermost transaction is over, including its
-	 * callbacks. It is reliable in
-	 * {@link TerminableTransaction#betweenInnerTransactions()}.
-	 * @return empty unless that transaction lies inside the given one
-	 */
-	public static Optional<BooleanSupplier> endOfInner(TerminableTransaction outer) {
-		TransactionState inner = TransactionState.innermost();
-		if (inner == null) {
-			return Optional.empty();
-		}
-		for (TransactionState state = inner.outer(); state != null; state = state.outer()) {
-			TerminationState found = state.terminable();
-			if (found != null && state.isOpenAnd((status) -> found.transaction.equals(outer))) {
-				return Optional.of(inner::isCleanedUp);
-			}
-		}
-		return Optional.empty();
-	}
-
-	/**
-	 * If successors may end the innermost transaction, run an action whenever it resumes
-	 * after code that has begun no transaction. Only the first action is kept.
-	 */
-	public static void afterSuspensionAlone(Runnable action) {
-		innermost().filter((state) -> state.afterSuspensionAlone == null)
-			.ifPresent((state) -> state.afterSuspensionAlone = action);
-	}
-
-	/**
-	 * Return the exception for the caller of the transaction that has just completed, if
-	 * it has lost both its connection and a lock.
-	 */
-	public static Optional<RuntimeException> termination() {
-		return innermost().map((state) -> state.termination);
-	}
-
-	private static Optional<TerminationState> innermost() {
-		return Optional.ofNullable(TransactionState.innermost()).map(TransactionState::terminable);
-	}
-
-	/** Note that a new transaction is about to begin. */
-	public static void beginning() {
-		innermost().ifPresent((state) -> state.suspendedAlone = false);
-		betweenInnerTransactions();
-	}
-
-	static void betweenInnerTransactions() {
-		for (TransactionState state = TransactionState.innermost(); state != null; state = state.outer()) {
-			TerminationState found = state.terminable();
-			if (found != null) {
-				found.transaction.betweenInnerTransactions();
-			}
-		}
+	void innerBegins() {
+		this.suspendedAlone = false;
 	}
 
 	void suspended() {

@@ -23,7 +23,7 @@ public final class TestTransactions {
 
 	/** Return whether it is the current one, and not suspended for another. */
 	public static boolean isCurrent() {
-		return IS_ACTIVE != null && !TransactionState.isInsideAnother()
+		return IS_ACTIVE != null && !TransactionState.current().isInsideAnother()
 				&& Boolean.TRUE.equals(ReflectionUtils.invokeMethod(IS_ACTIVE, null));
 	}
 

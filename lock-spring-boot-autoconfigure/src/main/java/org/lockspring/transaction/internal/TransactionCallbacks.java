@@ -3,7 +3,6 @@ package org.lockspring.transaction.internal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -31,8 +30,8 @@ public final class TransactionCallbacks implements OwnCallback, PriorityOrdered 
 			"org.springframework.jdbc.datasource.DataSourceUtils$ConnectionSynchronization",
 			"org.mybatis.spring.SqlSessionUtils$SqlSessionSynchronization");
 
-	/** The result of the last search, until its list is suspended or has completed. */
-	private static final ThreadLocal<@Nullable TransactionCallbacks> found = new ThreadLocal<>();
+	/** Runs when the list is suspended, or has completed. */
+	private final Runnable deactivated;
 
 	private final Map<Class<?>, Object> states = new HashMap<>(4);
 
@@ -45,16 +44,8 @@ public final class TransactionCallbacks implements OwnCallback, PriorityOrdered 
 	/** Volatile, because JTA may complete a transaction on another thread. */
 	private volatile boolean completed;
 
-	private TransactionCallbacks() {
-	}
-
-	/** Return those of the thread; empty if synchronization is not active. */
-	public static Optional<TransactionCallbacks> current() {
-		if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-			return Optional.empty();
-		}
-		TransactionCallbacks known = found.get();
-		return Optional.of((known != null && !known.completed) ? known : search());
+	private TransactionCallbacks(Runnable deactivated) {
+		this.deactivated = deactivated;
 	}
 
 	/** Return whether code of the application may run after the thread's transaction. */
@@ -66,22 +57,24 @@ public final class TransactionCallbacks implements OwnCallback, PriorityOrdered 
 	}
 
 	/** Find or add the entry in the thread's list, which must be active. */
-	static TransactionCallbacks search() {
+	static TransactionCallbacks search(Runnable deactivated) {
 		for (TransactionSynchronization present : TransactionSynchronizationManager.getSynchronizations()) {
 			if (present instanceof TransactionCallbacks callbacks) {
-				found.set(callbacks);
 				return callbacks;
 			}
 		}
-		TransactionCallbacks created = new TransactionCallbacks();
+		TransactionCallbacks created = new TransactionCallbacks(deactivated);
 		TransactionSynchronizationManager.registerSynchronization(created);
-		found.set(created);
 		return created;
 	}
 
 	/** Return the one object of a type that belongs to this list. */
 	public <T> T state(Class<T> type, Supplier<T> factory) {
 		return type.cast(this.states.computeIfAbsent(type, (absent) -> factory.get()));
+	}
+
+	boolean isCompleted() {
+		return this.completed;
 	}
 
 	boolean hasState(Class<?> type) {
@@ -124,7 +117,7 @@ public final class TransactionCallbacks implements OwnCallback, PriorityOrdered 
 
 	@Override
 	public void suspend() {
-		found.remove();
+		this.deactivated.run();
 	}
 
 	@Override
@@ -141,7 +134,7 @@ public final class TransactionCallbacks implements OwnCallback, PriorityOrdered 
 	@Override
 	public void afterCompletion(int status) {
 		this.completed = true;
-		found.remove();
+		this.deactivated.run();
 	}
 
 }

@@ -70,7 +70,7 @@ final class InnoDbWitnesses {
 					return next.rows();
 				}
 			}
-			return (!this.idle.isEmpty() && TransactionState.beganAfter(this.idle.getFirst().since() + REST))
+			return (!this.idle.isEmpty() && TransactionState.current().beganAfter(this.idle.getFirst().since() + REST))
 					? this.idle.removeFirst().rows() : new WitnessRows();
 		}
 

@@ -23,7 +23,7 @@ import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.TerminableTransaction;
-import org.lockspring.transaction.internal.TerminationState;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -140,8 +140,9 @@ final class MarkedTransaction implements TerminableTransaction {
 	 */
 	boolean exemptFromOutside(FenceClaim claim, Predicate<JdbcSession> held) {
 		Mark mark = new Mark(claim, false, Mark.NONE, this.id, PERMANENT_EXEMPTION_SLOT);
-		return this.outside.require(TerminationState.endOfInner(this).orElse(null), (connection) -> call(connection,
-				(session) -> this.statements.borrow(session, mark) && passGate(session) && held.test(session)));
+		return this.outside.require(TransactionState.current().terminations().endOfInner(this).orElse(null),
+				(connection) -> call(connection,
+						(session) -> this.statements.borrow(session, mark) && passGate(session) && held.test(session)));
 	}
 
 	/**
@@ -151,7 +152,9 @@ final class MarkedTransaction implements TerminableTransaction {
 	 */
 	boolean exempt(FenceClaim claim) {
 		return ConnectionLocks.with(this.pooled,
-				() -> call(this.physical, (session) -> TerminationState.endOfInner(this)
+				() -> call(this.physical, (session) -> TransactionState.current()
+					.terminations()
+					.endOfInner(this)
 					.map((over) -> exemption(claim).lastUntil(over, session))
 					.orElseGet(() -> this.statements.borrow(session, exemptionMark(claim, PERMANENT_EXEMPTION_SLOT)))
 						&& passGate(session)));

@@ -24,7 +24,7 @@ import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TerminationSettings;
-import org.lockspring.transaction.internal.TerminationState;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.dao.DataAccessException;
 
@@ -71,11 +71,11 @@ public final class StaleTransactions {
 	/** Return the thread's transaction, unless it cannot be marked. */
 	private Optional<MarkedTransaction> current(JdbcSession session) {
 		return statements(session)
-			.flatMap(
-					(statements) -> TerminationState
-						.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
-								() -> new MarkedTransaction(statements, session, this.rights, this.second,
-										OpenTransaction.connection(this.dataSource))))
+			.flatMap((statements) -> TransactionState.current()
+				.terminations()
+				.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
+						() -> new MarkedTransaction(statements, session, this.rights, this.second,
+								OpenTransaction.connection(this.dataSource))))
 			.map(MarkedTransaction.class::cast);
 	}
 

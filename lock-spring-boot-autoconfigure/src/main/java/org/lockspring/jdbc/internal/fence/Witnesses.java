@@ -40,12 +40,12 @@ public final class Witnesses {
 	 * @return {@code null} if it has not
 	 */
 	@Nullable Witness take(JdbcSession session, FenceClaim claim, Predicate<ClaimAdditions> send) {
-		TransactionCallbacks callbacks = TransactionCallbacks.current().orElse(null);
+		TransactionCallbacks callbacks = TransactionState.current().callbacks().orElse(null);
 		// Otherwise, nothing would tell when the connection's transaction ends
 		if (callbacks == null || !OpenTransaction.isCurrent(this.dataSource)) {
 			return WitnessSource.NONE.take(claim, false, send);
 		}
-		List<?> transaction = List.of(this, TransactionState.status().orElseThrow());
+		List<?> transaction = List.of(this, TransactionState.current().status().orElseThrow());
 		return callbacks.state(Transactions.class, Transactions::new).taken
 			.computeIfAbsent(transaction, (absent) -> new Taken(source(session, callbacks)))
 			.take(claim, send);
@@ -82,7 +82,7 @@ public final class Witnesses {
 		}
 
 		@Nullable Witness take(FenceClaim claim, Predicate<ClaimAdditions> send) {
-			if (!TransactionState.isBeginning()) {
+			if (!TransactionState.current().isBeginning()) {
 				return this.source.take(claim, false, send);
 			}
 			if (this.lasting != null) {

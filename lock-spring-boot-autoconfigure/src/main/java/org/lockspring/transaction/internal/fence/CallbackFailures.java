@@ -18,19 +18,22 @@ public record CallbackFailures() implements FailureListener, DefaultWait, Comple
 
 	@Override
 	public Duration leastWaitTime() {
-		TransactionWatcher watcher = TransactionWatcher.ofThread();
-		return (watcher != null && TransactionState.isAfterCommit()) ? watcher.waitAfterCommit() : Duration.ZERO;
+		TransactionState state = TransactionState.current();
+		return state.watcher()
+			.filter((watcher) -> state.isAfterCommit())
+			.map(TransactionWatcher::waitAfterCommit)
+			.orElse(Duration.ZERO);
 	}
 
 	@Override
 	public boolean isLockedInCallback() {
 		// A lock that the transaction has kept is released in a callback too
-		return TransactionState.isCompleted() && TransactionState.isLockedInCallback();
+		return TransactionState.current().isCompleted() && TransactionState.current().isLockedInCallback();
 	}
 
 	@Override
 	public void failed(RuntimeException failure) {
-		TransactionState.lockFailed(failure);
+		TransactionState.current().lockFailed(failure);
 	}
 
 }

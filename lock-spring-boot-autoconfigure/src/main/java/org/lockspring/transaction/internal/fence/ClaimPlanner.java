@@ -127,7 +127,7 @@ final class ClaimPlanner {
 	/** On MySQL, a needless comparison of the snapshot could start it too early. */
 	private boolean beganAfterClaim(ManagedLease lease) {
 		Long claimed = this.claimedAt.get(lease.acquisition());
-		return claimed != null && TransactionState.beganAfter(claimed);
+		return claimed != null && TransactionState.current().beganAfter(claimed);
 	}
 
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 import org.lockspring.internal.ManagedLease;
-import org.lockspring.transaction.internal.TransactionCallbacks;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.transaction.TransactionExecution;
 
@@ -27,7 +27,7 @@ final class FencedLeases {
 
 	/** Register a fenced lease, unless synchronization is not active. */
 	static void register(FencedLease fenced) {
-		TransactionCallbacks.current().ifPresent((callbacks) -> {
+		TransactionState.current().callbacks().ifPresent((callbacks) -> {
 			FencedLeases all = callbacks.state(FencedLeases.class, FencedLeases::new);
 			all.byAcquisition.computeIfAbsent(fenced.lease().acquisition(), (absent) -> new ArrayList<>(1)).add(fenced);
 			all.byKey.put(fenced.lease().key(), fenced);
@@ -66,7 +66,8 @@ final class FencedLeases {
 	}
 
 	private static Stream<FencedLeases> current() {
-		return TransactionCallbacks.current()
+		return TransactionState.current()
+			.callbacks()
 			.map((callbacks) -> callbacks.state(FencedLeases.class, FencedLeases::new))
 			.stream();
 	}

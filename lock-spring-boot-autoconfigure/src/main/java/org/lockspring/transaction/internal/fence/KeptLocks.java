@@ -7,7 +7,7 @@ import org.lockspring.LockMode;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.JoinedLocks;
-import org.lockspring.transaction.internal.TransactionCallbacks;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -34,7 +34,9 @@ final class KeptLocks {
 	private boolean stale;
 
 	static Optional<KeptLocks> current() {
-		return TransactionCallbacks.current().map((callbacks) -> callbacks.state(KeptLocks.class, KeptLocks::new));
+		return TransactionState.current()
+			.callbacks()
+			.map((callbacks) -> callbacks.state(KeptLocks.class, KeptLocks::new));
 	}
 
 	synchronized void acquiring() {

@@ -22,14 +22,14 @@ public record NamedReleases() implements LeaseParticipant, NamedLockListener, Ao
 
 	@Override
 	public void holding(String key, String name) {
-		if (TransactionState.isOpen()) {
+		if (TransactionState.current().isOpen()) {
 			pending().releases.remove(List.of(key, name));
 		}
 	}
 
 	@Override
 	public boolean defers(String key, String name, Runnable release) {
-		boolean open = TransactionState.isOpen();
+		boolean open = TransactionState.current().isOpen();
 		if (open) {
 			pending().releases.put(List.of(key, name), release);
 		}
@@ -37,7 +37,7 @@ public record NamedReleases() implements LeaseParticipant, NamedLockListener, Ao
 	}
 
 	private static Pending pending() {
-		TransactionCallbacks callbacks = TransactionCallbacks.current().orElseThrow();
+		TransactionCallbacks callbacks = TransactionState.current().callbacks().orElseThrow();
 		return callbacks.state(Pending.class, () -> {
 			Pending created = new Pending();
 			callbacks.registerFirst(created);

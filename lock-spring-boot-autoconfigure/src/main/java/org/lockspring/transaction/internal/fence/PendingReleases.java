@@ -8,6 +8,7 @@ import java.util.Set;
 
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.TransactionCallbacks;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -35,7 +36,8 @@ final class PendingReleases {
 
 	/** Return those of the current transaction. */
 	static Optional<PendingReleases> current() {
-		return TransactionCallbacks.current()
+		return TransactionState.current()
+			.callbacks()
 			.map((callbacks) -> callbacks.state(PendingReleases.class, () -> new PendingReleases(callbacks)));
 	}
 

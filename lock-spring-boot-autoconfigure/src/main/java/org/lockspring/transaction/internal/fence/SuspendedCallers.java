@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.internal.Memo;
 import org.lockspring.transaction.internal.CallerTransactions;
-import org.lockspring.transaction.internal.TerminationState;
 import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -71,7 +70,7 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 		TransactionStatus scope = manager.getTransaction(NO_TRANSACTION);
 		try {
 			// Even a refused call is no code that runs without a transaction
-			TerminationState.beginning();
+			TransactionState.current().terminations().beginning();
 			return this.synchronizations.without(call);
 		}
 		finally {
@@ -135,7 +134,7 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 
 		@Nullable Object without(Call call) throws Throwable {
 			SuspendedResourcesHolder suspended = suspend(null);
-			Runnable rejoin = TransactionState.leaveToCaller();
+			Runnable rejoin = TransactionState.current().leaveToCaller();
 			try {
 				return call.run();
 			}
