@@ -25,7 +25,8 @@ final class EvictingPool {
 	static <T> T execute(PreparedStatement statement, PreparedStatementCallback<T> callback) throws SQLException {
 		Statement pooled = POSSIBLE ? FencedDataSource.targetOf(statement) : null;
 		if (pooled == null || !pooled.getClass().getName().startsWith("com.zaxxer.hikari.")) {
-			return OwnStatements.execute(statement, callback);
+			FencedStatement.markAsOwn(statement);
+			return Objects.requireNonNull(callback.doInPreparedStatement(statement));
 		}
 		try {
 			return Objects.requireNonNull(callback.doInPreparedStatement(pooled.unwrap(PreparedStatement.class)));

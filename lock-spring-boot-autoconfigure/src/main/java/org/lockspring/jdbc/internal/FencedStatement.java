@@ -3,7 +3,9 @@ package org.lockspring.jdbc.internal;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Wrapper;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -37,6 +39,9 @@ final class FencedStatement implements InvocationHandler {
 
 	private boolean batchWrites;
 
+	/** Whether it is a statement of the library, which is never fenced or reported. */
+	private boolean own;
+
 	FencedStatement(Statement target, Connection connection, Object @Nullable [] creation,
 			StatementTransaction transaction, Reporter reporter, Consumer<LockLease> readCheck) {
 
@@ -48,6 +53,18 @@ final class FencedStatement implements InvocationHandler {
 		this.readCheck = readCheck;
 	}
 
+	/**
+	 * Tell a statement of the library from the application's, whatever the tables are
+	 * called. Other wrappers may lie around the fenced one.
+	 */
+	static void markAsOwn(Statement statement) throws SQLException {
+		if (statement.isWrapperFor(FencedStatement.class)) {
+			FencedStatement fenced = statement.unwrap(FencedStatement.class);
+			fenced.own = true;
+			markAsOwn(fenced.target);
+		}
+	}
+
 	Statement target() {
 		return this.target;
 	}
@@ -56,13 +73,16 @@ final class FencedStatement implements InvocationHandler {
 	@SuppressWarnings("NullAway") // it does not see that a callback may return null
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		String name = method.getName();
+		if (method.getDeclaringClass() == Wrapper.class && args != null && args[0] == FencedStatement.class) {
+			return name.equals("unwrap") ? this : true;
+		}
 		boolean writingBatch = this.batchWrites && name.endsWith("Batch");
 		if (name.endsWith("Batch")) {
 			this.batchWrites = name.equals("addBatch") && (writingBatch || writes(sql(args, "")));
 		}
 		CurrentLock.Callback<@Nullable Object, Throwable> call = () -> AopUtils
 			.invokeJoinpointUsingReflection(this.target, method, (args != null) ? args : new Object[0]);
-		LockLease lease = (name.startsWith("execute") && !OwnStatements.isExecuting()) ? leaseWithToken() : null;
+		LockLease lease = (name.startsWith("execute") && !this.own) ? leaseWithToken() : null;
 		if (lease != null && (writingBatch || writes(sql(args, this.prepared)))) {
 			if (this.connection.getAutoCommit()) {
 				// In a transaction, PostgreSQL would return a cursor, which the commit
