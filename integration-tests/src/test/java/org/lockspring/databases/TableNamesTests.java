@@ -15,6 +15,8 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceInitializationAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -105,6 +107,16 @@ class TableNamesTests {
 				.hasMessageContainingAll("need the table " + table + ",", "default-schema", "set lock.tables.schema",
 						ALL));
 		application(h2(folder), "jdbc").withPropertyValues(ALL).run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "jdbc", "transaction" })
+	void scriptsOfTheApplicationCreateTheTables(String backend, @TempDir Path folder) {
+		application(h2(folder), backend)
+			.withConfiguration(AutoConfigurations.of(DataSourceInitializationAutoConfiguration.class))
+			.withPropertyValues("lock.tables.initialize=never", "spring.sql.init.mode=always",
+					"spring.sql.init.schema-locations=classpath*:org/lockspring/jdbc/schema-*-h2.sql")
+			.run((context) -> context.getBean(Methods.class).once("key", Methods.NOTHING));
 	}
 
 	@Test

@@ -28,7 +28,8 @@ record RemovedProperty(String name, String advice, @Nullable String replacement)
 						"lock.tables.initialize"),
 				of(prefix + ".schema",
 						"Set lock.tables.initialize=never, and create the tables with a migration or with "
-								+ "spring.sql.init.schema-locations. To name the schema that has the tables, use lock.tables.schema"),
+								+ "spring.sql.init.schema-locations and spring.sql.init.mode=always. "
+								+ "To name the schema that has the tables, use lock.tables.schema"),
 				of(prefix + ".platform",
 						"Remove it: lock.tables.initialize detects the database. For a database that "
 								+ "the library does not know, declare a SqlDialect bean"),

@@ -260,6 +260,7 @@ class PropertyMistakeTests {
 			.singleElement()
 			.asString()
 			.startsWith("lock.tll: ");
+		assertThat(reports("lock.redlock.node=a", "lock.intended.unknown-property=lock.redlock*")).isEmpty();
 		assertThat(reports("LOCK_MAX_HOLD=2h", "LOCK_INTENDED_UNKNOWNPROPERTY=LOCK_MAX_HOLD")).isEmpty();
 	}
 
