@@ -62,14 +62,14 @@ class UntestedDialectTests {
 	}
 
 	@Test
-	void oracleTableOfTheFirstReleaseWorks() {
+	void oracleTableWithANarrowOwnerWorks() {
 		assertLocks(ORACLE, "Oracle", """
 				CREATE TABLE IF NOT EXISTS lock_entry (name VARCHAR2(256 BYTE) NOT NULL PRIMARY KEY,
 					owner VARCHAR2(64 BYTE) NOT NULL, token NUMBER(19) NOT NULL, expires_at NUMBER(19) NOT NULL)""");
 	}
 
 	@Test
-	void sqlServerTableOfTheFirstReleaseWorks() {
+	void sqlServerTableWithANarrowOwnerWorks() {
 		assertLocks(SQL_SERVER, "MSSQLServer", """
 				CREATE TABLE lock_entry (name NVARCHAR(256) NOT NULL PRIMARY KEY,
 					owner VARCHAR(64) NOT NULL, token BIGINT NOT NULL, expires_at BIGINT NOT NULL)""");

@@ -19,13 +19,11 @@ import org.lockspring.sql.SqlText;
 /**
  * A claim in the table {@code lock_fence}, which remembers the newest token of each
  * resource. It is a conditional write to one row, which serializes all claims, and is
- * therefore correct at every isolation level. Public for the packages {@code jdbc} and
- * {@code r2dbc}; applications do not need it.
+ * therefore correct at every isolation level.
  *
  * @param resource the name of the resource
  * @param token the token of the caller
- * @param namespace the origin of the token. A row keeps the namespace of its first claim,
- * which instances of earlier releases require
+ * @param namespace the origin of the token. A row keeps the namespace of its first claim
  * @param sent whether the token comes from a sender. Its origin is unknown, like that of
  * a row in the namespace {@code none}, so only the numbers are compared
  * @since 0.1.0

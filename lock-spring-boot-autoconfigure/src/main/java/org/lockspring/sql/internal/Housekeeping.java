@@ -9,8 +9,7 @@ import org.apache.commons.logging.LogFactory;
 import org.lockspring.internal.LibraryThreads;
 
 /**
- * Runs a cleanup about once an hour. Public for the packages {@code jdbc} and
- * {@code r2dbc}; applications do not need it.
+ * Runs a cleanup about once an hour.
  *
  * @since 0.1.0
  */

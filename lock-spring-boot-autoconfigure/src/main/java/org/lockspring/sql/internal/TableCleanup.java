@@ -23,8 +23,7 @@ import org.springframework.core.NestedExceptionUtils;
  */
 public final class TableCleanup {
 
-	/** Applications select these messages by the name of the public class. */
-	private static final Log logger = LogFactory.getLog("org.lockspring.sql.internal.Housekeeping");
+	private static final Log logger = LogFactory.getLog(TableCleanup.class);
 
 	/** Senders choose their names, so there could be any number. */
 	private static final int MAX_NAMESPACES = 1000;

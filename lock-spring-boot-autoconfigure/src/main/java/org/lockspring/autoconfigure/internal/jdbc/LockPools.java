@@ -43,7 +43,6 @@ import org.springframework.util.function.SingletonSupplier;
 public record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Duration timeout,
 		ObjectProvider<CallerContext> contexts, Reporter reporter, boolean named) implements UnaryOperator<DataSource> {
 
-	/** Applications select these messages by their released category. */
 	private static final Log logger = LogFactory.getLog(LockPools.class);
 
 	/**

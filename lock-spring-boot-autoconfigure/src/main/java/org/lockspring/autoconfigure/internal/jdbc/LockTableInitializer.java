@@ -28,7 +28,7 @@ import org.springframework.util.function.ThrowingSupplier;
  * to a database in which it may create the table: an application that never needs the
  * table must start without that database.
  */
-public class LockTableInitializer extends DataSourceScriptDatabaseInitializer implements AopInfrastructureBean {
+public final class LockTableInitializer extends DataSourceScriptDatabaseInitializer implements AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LockTableInitializer.class);
 
