@@ -432,6 +432,53 @@
 			</properties>
 		</profile>
 		<profile>
+			<!-- Runs all tests, also those that need the jars of .ci/build-last-release -->
+			<id>compatibility</id>
+			<properties>
+				<tests.excluded>large-model</tests.excluded>
+			</properties>
+			<build>
+				<pluginManagement>
+					<plugins>
+						<plugin>
+							<!-- .ci/check-api calls it, and sets the properties -->
+							<groupId>com.github.siom79.japicmp</groupId>
+							<artifactId>japicmp-maven-plugin</artifactId>
+							<version>${japicmp.version}</version>
+							<configuration>
+								<oldVersion>
+									<file>
+										<path>${api.release}/${project.artifactId}.jar</path>
+									</file>
+								</oldVersion>
+								<parameter>
+									<includes>
+										<include>${api.types}</include>
+									</includes>
+									<!-- japicmp looks for an undocumented supertype only in the current library -->
+									<ignoreMissingClassesByRegularExpressions>
+										<pattern>org[.]lockspring[.].*</pattern>
+									</ignoreMissingClassesByRegularExpressions>
+									<onlyModified>true</onlyModified>
+									<breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+									<breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+									<overrideCompatibilityChangeParameters>
+										<overrideCompatibilityChangeParameter>
+											<!-- Every existing implementation overrides such a method -->
+											<compatibilityChange>METHOD_ABSTRACT_NOW_DEFAULT</compatibilityChange>
+											<binaryCompatible>true</binaryCompatible>
+											<sourceCompatible>true</sourceCompatible>
+											<semanticVersionLevel>MINOR</semanticVersionLevel>
+										</overrideCompatibilityChangeParameter>
+									</overrideCompatibilityChangeParameters>
+								</parameter>
+							</configuration>
+						</plugin>
+					</plugins>
+				</pluginManagement>
+			</build>
+		</profile>
+		<profile>
 			<!-- All repetitions: see docs/internals/testing.md -->
 			<id>full</id>
 			<activation>

@@ -31,12 +31,9 @@ readme_command() {
 	sed -n "s/^\(mvn .*[^ ]\) *# $1\$/\1/p" README.md | grep . || fail "the README has no command '# $1'"
 }
 
-# releases [all]: prints the newest and the first release, or all of them. Each line has the commit, and what japicmp
-# leaves out for it and the later ones
-releases() {
-	awk '/^[0-9]/ { if (commit) print commit, excluded; commit = $2 }
-		/^\t[^#]/ { excluded = excluded $1 ";" }
-		END { print commit, excluded }' .ci/releases | if [[ ${1-} == all ]]; then cat; else sed -n '1p; $p'; fi
+# entries LIST: prints the lines of a list in .ci, without its comments
+entries() {
+	sed -E '/^(#|$)/d' ".ci/$1"
 }
 
 # For a step that runs without the step "tests"

@@ -552,12 +552,5 @@
 				</dependency>
 			</dependencies>
 		</profile>
-		<profile>
-			<!-- Runs all tests, also those that need the jar of .ci/build-releases -->
-			<id>compatibility</id>
-			<properties>
-				<tests.excluded>large-model</tests.excluded>
-			</properties>
-		</profile>
 	</profiles>
 </project>

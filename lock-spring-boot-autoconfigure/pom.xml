@@ -629,56 +629,6 @@
 			</dependencies>
 		</profile>
 		<profile>
-			<!-- Runs all tests, also those that need the jars of .ci/build-releases -->
-			<id>compatibility</id>
-			<properties>
-				<tests.excluded>large-model</tests.excluded>
-				<released.excluded/>
-			</properties>
-			<build>
-				<plugins>
-					<plugin>
-						<!-- .ci/check-api calls it for each release -->
-						<groupId>com.github.siom79.japicmp</groupId>
-						<artifactId>japicmp-maven-plugin</artifactId>
-						<version>${japicmp.version}</version>
-						<configuration>
-							<oldVersion>
-								<file>
-									<path>${project.basedir}/../target/releases/${released.commit}.jar</path>
-								</file>
-							</oldVersion>
-							<parameter>
-								<excludes>
-									<!-- No API -->
-									<exclude>org.lockspring.internal</exclude>
-									<!-- Records in interfaces are always public, but their outer class is package-private -->
-									<exclude>org.lockspring.core.LockLine$*</exclude>
-									<exclude>${released.excluded}</exclude>
-								</excludes>
-								<!-- japicmp cannot look up an excluded type that a class implements -->
-								<ignoreMissingClassesByRegularExpressions>
-									<pattern>${released.missing}</pattern>
-								</ignoreMissingClassesByRegularExpressions>
-								<onlyModified>true</onlyModified>
-								<breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-								<breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-								<overrideCompatibilityChangeParameters>
-									<overrideCompatibilityChangeParameter>
-										<!-- Every existing implementation overrides such a method -->
-										<compatibilityChange>METHOD_ABSTRACT_NOW_DEFAULT</compatibilityChange>
-										<binaryCompatible>true</binaryCompatible>
-										<sourceCompatible>true</sourceCompatible>
-										<semanticVersionLevel>MINOR</semanticVersionLevel>
-									</overrideCompatibilityChangeParameter>
-								</overrideCompatibilityChangeParameters>
-							</parameter>
-						</configuration>
-					</plugin>
-				</plugins>
-			</build>
-		</profile>
-		<profile>
 			<!-- Mutation tests, see docs/internals/testing.md: mvn -Pmutation -pl lock-spring-boot-autoconfigure test -->
 			<id>mutation</id>
 			<properties>

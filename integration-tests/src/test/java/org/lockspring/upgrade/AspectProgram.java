@@ -33,8 +33,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Applications whose around advice has different results on the fifth and the sixth
- * release. Each has its own user and schema in PostgreSQL.
+ * Applications whose around advice sees a refused call. Each has its own user and schema
+ * in PostgreSQL.
  */
 final class AspectProgram {
 
@@ -57,7 +57,7 @@ final class AspectProgram {
 	private final DataSource dataSource;
 
 	/** The name is a {@link Kind}, a {@link Database} and an {@link OnBusy}. */
-	AspectProgram(String url, String name) {
+	private AspectProgram(String url, String name) {
 		String[] words = name.split(" +", 3);
 		this.kind = Kind.valueOf(words[0]);
 		this.database = Database.valueOf(words[1]);
@@ -70,13 +70,15 @@ final class AspectProgram {
 	/** The arguments are a JDBC URL and the names of programs. */
 	public static void main(String[] arguments) {
 		for (String name : List.of(arguments).subList(1, arguments.length)) {
-			System.out.println("SEEN " + name + ": " + new AspectProgram(arguments[0], name).run());
+			System.out.printf("SEEN %s | %s | %s%n", name,
+					new AspectProgram(arguments[0], name).run("lock.annotation.unwind-aspects=true"),
+					new AspectProgram(arguments[0], name).run());
 		}
 		System.out.println("ALL RAN");
 	}
 
 	/** Return what the aspect has done, and what each call has returned or thrown. */
-	String run(String... properties) {
+	private String run(String... properties) {
 		administer("CREATE USER {user}; CREATE SCHEMA AUTHORIZATION {user}; CREATE SCHEMA other");
 		try {
 			new ApplicationContextRunner()
@@ -86,8 +88,7 @@ final class AspectProgram {
 						LockFencingAutoConfiguration.class))
 				.withPropertyValues("lock.namespace=shop", "lock.ttl=10m", "lock.efficiency.backend=memory",
 						"lock.correctness.backend=" + ((this.database == Database.BUSY) ? "transaction" : "jdbc"),
-						"lock.jdbc.initialize-schema=always", "lock.fencing.jdbc.initialize-schema=always",
-						"lock.once.initialize-schema=always")
+						"lock.tables.initialize=always")
 				.withPropertyValues(properties)
 				.withBean(DataSource.class, () -> this.dataSource)
 				.withBean(Advice.class, Advice::new)

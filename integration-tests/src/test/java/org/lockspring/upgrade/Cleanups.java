@@ -2,32 +2,34 @@ package org.lockspring.upgrade;
 
 import java.util.Map;
 
-import org.lockspring.jdbc.JdbcFencingGuard;
-import org.lockspring.jdbc.JdbcLockBackend;
-import org.lockspring.sql.internal.Housekeeping;
-
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.test.util.ReflectionTestUtils;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Runs the hourly cleanups of a {@link LedgerProgram} on demand. */
+/**
+ * Runs the hourly cleanups of a {@link LedgerProgram} on demand. No API starts them, and
+ * the internal types differ between the libraries, so this class uses reflection.
+ */
 @RestController
 class Cleanups {
 
-	private final Map<String, ObjectProvider<?>> owners;
+	private static final Map<String, String> OWNERS = Map.of("lock_fence", "distributedLockJdbcFencingGuard",
+			"lock_entry", "distributedLockJdbcBackend");
 
-	Cleanups(ObjectProvider<JdbcFencingGuard> guard, ObjectProvider<JdbcLockBackend> backend) {
-		this.owners = Map.of("lock_fence", guard, "lock_entry", backend);
+	private final BeanFactory beans;
+
+	Cleanups(BeanFactory beans) {
+		this.beans = beans;
 	}
 
 	@GetMapping("/cleanup")
-	public void clean(String table) {
-		Housekeeping cleanup = (Housekeeping) ReflectionTestUtils.getField(this.owners.get(table).getObject(),
-				"housekeeping");
+	public String clean(String table) {
+		Object cleanup = ReflectionTestUtils.getField(this.beans.getBean(OWNERS.get(table)), "housekeeping");
 		// Ends the schedule, whose random pass would disturb the test
-		cleanup.close();
-		cleanup.clean();
+		ReflectionTestUtils.invokeMethod(cleanup, "close");
+		ReflectionTestUtils.invokeMethod(cleanup, "clean");
+		return "cleaned";
 	}
 
 }

@@ -8,50 +8,53 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import org.lockspring.LockMode;
 import org.lockspring.testing.TestJvm;
+
 import org.springframework.http.HttpRequest;
 import org.springframework.http.MediaType;
 import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.http.client.SimpleClientHttpRequestFactory;
 import org.springframework.util.function.SingletonSupplier;
+import org.springframework.util.function.ThrowingSupplier;
 import org.springframework.web.client.RestClient;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** An instance of {@link LedgerProgram} in a JVM of its own. */
+/**
+ * An instance of {@link LedgerProgram} in a JVM of its own, compiled against the release.
+ */
 final class Ledger implements AutoCloseable {
 
 	private static final Pattern PORT = Pattern.compile("PORT (\\d+) READY");
+
+	private static final List<Class<?>> CONTROLLERS = List.of(OnceJobs.class, NamedEditors.class, SharedReaders.class,
+			Submissions.class, StalledDeposits.class, Cleanups.class);
+
+	private static final Supplier<Path> classes = SingletonSupplier.of(ThrowingSupplier.of(Ledger::compile));
 
 	private final TestJvm jvm;
 
 	private final Supplier<RestClient> client = SingletonSupplier.of(this::connect);
 
 	/** Start an instance. Its first request waits until it is ready. */
-	Ledger(Release compiledAgainst, Path library, List<String> properties) {
+	Ledger(Path library, List<String> properties) {
 		List<String> all = new ArrayList<>(properties);
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
 				"management.health.redis.enabled=false"));
-		List<String> sources = new ArrayList<>();
-		if (compiledAgainst.number() >= 2) {
-			sources.add(OnceJobs.class.getName());
-		}
-		if (library.equals(Release.CURRENT) || compiledAgainst.number() >= 4) {
-			sources.add(NamedEditors.class.getName());
-			sources.add(SharedReaders.class.getName());
-			sources.add(Submissions.class.getName());
-		}
-		if (compiledAgainst.number() >= 6) {
-			sources.add(StalledDeposits.class.getName());
-			sources.add(Cleanups.class.getName());
-		}
-		if (!sources.isEmpty()) {
-			all.add("spring.main.sources=" + String.join(",", sources));
-		}
-		this.jvm = compiledAgainst.start(library, LedgerProgram.class, all.stream().map("--"::concat).toList());
+		all.add("spring.main.sources=" + CONTROLLERS.stream().map(Class::getName).collect(Collectors.joining(",")));
+		// The ledger starts dozens of times, and the other programs test the linkage
+		this.jvm = TestJvm.startUnverified(Release.classPath(classes.get(), library), LedgerProgram.class,
+				all.stream().map("--"::concat).toList());
+	}
+
+	private static Path compile() throws IOException {
+		return Release
+			.compile(Stream.concat(Stream.of(LedgerProgram.class), CONTROLLERS.stream()).map(Release::source).toList());
 	}
 
 	private RestClient connect() {
@@ -121,6 +124,10 @@ final class Ledger implements AutoCloseable {
 
 	void release(String key) {
 		assertThat(get("/release?key={k}", key)).isEqualTo("released");
+	}
+
+	void clean(String table) {
+		assertThat(get("/cleanup?table={t}", table)).isEqualTo("cleaned");
 	}
 
 	long transfer() {

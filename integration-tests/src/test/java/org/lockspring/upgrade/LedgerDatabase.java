@@ -33,12 +33,12 @@ record LedgerDatabase(String platform, String url, String user, String password)
 	}
 
 	/**
-	 * Create the tables with the scripts of a release, and return the properties of an
+	 * Create the tables with the scripts of the release, and return the properties of an
 	 * application that uses them.
 	 */
-	List<String> install(Release release, String... others) throws IOException {
-		for (String table : (release.number() == 1) ? List.of("lock", "fence") : List.of("lock", "fence", "run")) {
-			jdbc().execute(Release.read(release.jar(),
+	List<String> install(String... others) throws IOException {
+		for (String table : List.of("lock", "fence", "run")) {
+			jdbc().execute(Release.read(Release.jar(),
 					"org/lockspring/jdbc/schema-%s-%s.sql".formatted(table, this.platform)));
 		}
 		jdbc().execute("CREATE TABLE account (name VARCHAR(10) PRIMARY KEY, balance BIGINT)");

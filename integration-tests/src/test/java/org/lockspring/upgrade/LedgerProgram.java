@@ -5,7 +5,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -14,10 +13,10 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
+
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -36,7 +35,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 
-/** A web application that uses only the API of the first release. */
+/** A web application that moves money under locks, and holds locks on request. */
 @RestController
 @RestControllerAdvice
 @EnableAutoConfiguration
@@ -110,7 +109,8 @@ class LedgerProgram {
 	@GetMapping("/claim")
 	public String claim(String key, long token) {
 		this.context.getBean(FencingGuard.class)
-			.claim(this.context.getBean(LockSettings.class).namespace() + ":{" + key + "}", new FencingToken(token));
+			.claim(this.context.getEnvironment().getProperty("spring.application.name") + ":{" + key + "}",
+					new FencingToken(token));
 		return "claimed";
 	}
 
@@ -134,18 +134,6 @@ class LedgerProgram {
 	private void add(String account, long amount) {
 		long balance = this.jdbc.queryForObject("SELECT balance FROM account WHERE name = ?", Long.class, account);
 		this.jdbc.update("UPDATE account SET balance = ? WHERE name = ?", balance + amount, account);
-	}
-
-	/**
-	 * Return the names and aliases of all beans, except for the names that Spring
-	 * generates.
-	 */
-	@GetMapping("/beans")
-	public String beans() {
-		return Stream.of(this.context.getBeanDefinitionNames())
-			.flatMap((name) -> Stream.concat(Stream.of(name), Stream.of(this.context.getAliases(name))))
-			.filter((name) -> !name.contains("."))
-			.collect(Collectors.joining("\n"));
 	}
 
 	@GetMapping("/meters")

@@ -7,7 +7,7 @@ import org.lockspring.core.NamedLocks;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The named locks of {@link LedgerProgram}, which need the fourth release. */
+/** The named locks of {@link LedgerProgram}. */
 @RestController
 class NamedEditors {
 

@@ -6,8 +6,8 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /**
- * The part of {@link LedgerProgram} that needs the second release. The periods are long,
- * so that a test hardly ever spans two.
+ * The run-once jobs of {@link LedgerProgram}. The periods are long, so that a test hardly
+ * ever spans two.
  */
 @RestController
 class OnceJobs {

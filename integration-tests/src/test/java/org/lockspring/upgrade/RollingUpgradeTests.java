@@ -7,13 +7,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.FieldSource;
+import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.testing.EtcdServer;
 import org.lockspring.testing.FreePorts;
@@ -31,22 +29,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /**
- * One application in two JVMs, with a released jar and with the current library, on the
- * tables and rows of the release. Except in a full run, the first release uses only Redis
- * and PostgreSQL.
+ * One application in two JVMs, on the release and on the current library, with the tables
+ * and rows of the release. The instances agree about locks, tokens, runs and submissions.
  */
 @Tag("slow")
 @Tag("releases")
 @UsesServer("postgresql")
 class RollingUpgradeTests {
-
-	static final List<Release> SINCE_FIRST = Release.since(1);
-
-	static final List<Release> NEWEST_OR_ALL = Release.newestOrAll();
-
-	static final List<Release> SINCE_SECOND = Release.since(2);
-
-	static final List<Release> SINCE_FOURTH = Release.since(4);
 
 	private static final String ONE_DATABASE = "Only a full run has each backend on both databases";
 
@@ -56,124 +45,98 @@ class RollingUpgradeTests {
 
 	private static final List<String> WITH_SHARED_LOCKS = List.of("redis", "jdbc", "transaction");
 
-	/** The names of the first release that are gone: see docs/upgrading.md. */
-	private static final List<String> WITHDRAWN_BEANS = List.of("lockRegistry", "lockRenewalExecutor", "lockStartCheck",
-			"lockAssumptionReport", "lockTableCheck", "fenceTableCheck", "transactionFenceRegistrar");
-
-	@ParameterizedTest
-	@FieldSource("SINCE_FIRST")
+	@Test
 	@UsesServer("redis")
-	void redis(Release release) throws IOException {
-		upgrade(release, LedgerDatabase.postgres(), "redis", "spring.data.redis.port=" + RedisServer.shared().port());
+	void redis() throws IOException {
+		upgrade(LedgerDatabase.postgres(), "redis", "spring.data.redis.port=" + RedisServer.shared().port());
 	}
 
-	@ParameterizedTest
-	@FieldSource("NEWEST_OR_ALL")
+	@Test
 	@UsesServer("redis")
-	void redlock(Release release) throws IOException {
+	void redlock() throws IOException {
 		try (RedisServers servers = RedisServers.start(3)) {
-			upgrade(release, LedgerDatabase.postgres(), "redlock",
-					"lock.redlock.nodes=" + String.join(",", servers.uris()), "lock.redlock.bootstrap=true",
-					"lock.redlock.quarantine=1h", "lock.redlock.node-timeout=30s");
+			upgrade(LedgerDatabase.postgres(), "redlock", "lock.redlock.nodes=" + String.join(",", servers.uris()),
+					"lock.redlock.bootstrap=true", "lock.redlock.quarantine=1h", "lock.redlock.node-timeout=30s");
 		}
 	}
 
-	@ParameterizedTest
-	@FieldSource("NEWEST_OR_ALL")
+	@Test
 	@UsesServer("etcd")
-	void etcd(Release release) throws IOException {
-		upgrade(release, LedgerDatabase.postgres(), "etcd", "lock.etcd.endpoints=" + EtcdServer.shared().endpoint(),
+	void etcd() throws IOException {
+		upgrade(LedgerDatabase.postgres(), "etcd", "lock.etcd.endpoints=" + EtcdServer.shared().endpoint(),
 				"lock.etcd.timeout=30s");
 	}
 
-	@ParameterizedTest
-	@FieldSource("NEWEST_OR_ALL")
+	@Test
 	@UsesServer("zookeeper")
-	void zooKeeper(Release release) throws Exception {
+	void zooKeeper() throws Exception {
 		TestServers.started("zookeeper", Version.getVersion() + " (in this JVM)");
 		try (TestingServer server = new TestingServer(FreePorts.next())) {
-			upgrade(release, LedgerDatabase.postgres(), "zookeeper",
+			upgrade(LedgerDatabase.postgres(), "zookeeper",
 					"lock.zookeeper.connect-string=" + server.getConnectString(), "lock.zookeeper.session-timeout=60s",
 					"lock.zookeeper.timeout=30s");
 		}
 	}
 
-	@ParameterizedTest
-	@FieldSource("SINCE_FOURTH")
+	@Test
 	@UsesServer("mongodb")
-	void mongoDb(Release release) throws IOException {
-		upgrade(release, LedgerDatabase.postgres(), "mongodb", "lock.mongodb.timeout=30s",
+	void mongoDb() throws IOException {
+		upgrade(LedgerDatabase.postgres(), "mongodb", "lock.mongodb.timeout=30s",
 				"ledger.mongodb=" + MongoServer.uri(List.of(MongoServer.shared())));
 	}
 
-	@ParameterizedTest
-	@FieldSource("SINCE_FIRST")
-	void jdbcOnPostgres(Release release) throws IOException {
-		upgrade(release, LedgerDatabase.postgres(), "jdbc");
+	@Test
+	void jdbcOnPostgres() throws IOException {
+		upgrade(LedgerDatabase.postgres(), "jdbc");
 	}
 
-	@ParameterizedTest
-	@FieldSource("NEWEST_OR_ALL")
+	@Test
 	@UsesServer("mariadb")
-	void jdbcOnMariaDb(Release release) throws IOException {
+	void jdbcOnMariaDb() throws IOException {
 		assumeTrue(Repetitions.isFull(), ONE_DATABASE);
-		upgrade(release, LedgerDatabase.mariaDb(), "jdbc");
+		upgrade(LedgerDatabase.mariaDb(), "jdbc");
 	}
 
-	@ParameterizedTest
-	@FieldSource("SINCE_SECOND")
-	void transactionOnPostgres(Release release) throws IOException {
+	@Test
+	void transactionOnPostgres() throws IOException {
 		assumeTrue(Repetitions.isFull(), ONE_DATABASE);
-		upgrade(release, LedgerDatabase.postgres(), "transaction");
+		upgrade(LedgerDatabase.postgres(), "transaction");
 	}
 
-	@ParameterizedTest
-	@FieldSource("SINCE_SECOND")
+	@Test
 	@UsesServer("mariadb")
-	void transactionOnMariaDb(Release release) throws IOException {
-		upgrade(release, LedgerDatabase.mariaDb(), "transaction");
+	void transactionOnMariaDb() throws IOException {
+		upgrade(LedgerDatabase.mariaDb(), "transaction");
 	}
 
-	private static void upgrade(Release release, LedgerDatabase database, String backend, String... store)
-			throws IOException {
+	private static void upgrade(LedgerDatabase database, String backend, String... store) throws IOException {
 		boolean fenced = !backend.equals("transaction");
-		List<String> properties = new ArrayList<>(database.install(release, store));
+		List<String> properties = new ArrayList<>(database.install(store));
 		properties.addAll(List.of("lock.correctness.backend=" + backend,
 				"lock.efficiency.backend=" + (fenced ? backend : "jdbc"), "lock.jdbc.timeout=30s"));
-		try (Ledger old = new Ledger(release, release.jar(), properties)) {
+		try (Ledger old = new Ledger(Release.jar(), properties)) {
 			long storedToken = old.transfer();
-			try (Ledger current = new Ledger(release, Release.CURRENT, properties)) {
+			try (Ledger current = new Ledger(Release.CURRENT, properties)) {
 				assertThat(current.transfer()).isGreaterThan(storedToken);
-				assertExclusion(release, old, current);
-				assertNamedLock(old, current, backend);
-				assertSharedLock(old, current, backend);
-				if (release.number() >= 4) {
-					assertFourthFormat(old, current, backend);
-				}
-				if (release.number() >= 5) {
-					assertFifthFormat(old, current, "from-old");
-					assertFifthFormat(current, old, "from-current");
-				}
+				assertExclusion(old, current);
+				assertNamedLocks(old, current, backend);
+				assertSharedLocks(old, current, backend);
+				assertSubmissions(old, current, "from-old");
+				assertSubmissions(current, old, "from-current");
 				assertNoLostUpdate(database, old, current);
 				if (fenced) {
 					assertStaleTokenIsRefused(old, current);
 					assertStaleTokenIsRefused(current, old);
 				}
-				if (release.number() >= 2) {
-					assertDoneOnce(old, current, "first");
-					assertDoneOnce(current, old, "second");
-				}
+				assertDoneOnce(old, current, "first");
+				assertDoneOnce(current, old, "second");
 				assertThat(current.get("/actuator/health")).contains("\"UP\"");
-				assertThat(current.get("/beans").lines())
-					.containsAll(old.get("/beans").lines().filter((name) -> !WITHDRAWN_BEANS.contains(name)).toList());
 			}
 		}
 	}
 
-	private static void assertExclusion(Release release, Ledger old, Ledger current) {
-		// The first release has other names for keys that need a hash
-		String longKey = "x".repeat((release.number() == 1) ? 150 : 300);
-		for (String key : List.of("job", "Zoë/{50%}: a\n\uD83D\uDD12", longKey)) {
+	private static void assertExclusion(Ledger old, Ledger current) {
+		for (String key : List.of("job", "Zoë/{50%}: a\n\uD83D\uDD12", "x".repeat(300))) {
 			for (LockMode mode : LockMode.values()) {
 				List<Long> tokens = List.of(exclude(old, current, key, mode), exclude(current, old, key, mode),
 						exclude(old, current, key, mode));
@@ -184,13 +147,22 @@ class RollingUpgradeTests {
 		}
 	}
 
+	private static void assertNamedLocks(Ledger old, Ledger current, String backend) {
+		assertNamedLock(old, current, backend);
+		assertNamedLock(current, old, backend);
+		if (WITH_NAMED_LOCKS.contains(backend)) {
+			assertThat(old.get("/named/acquire?key=page&name=ann")).isEqualTo("ann");
+			assertThat(current.get("/named/acquire?key=page&name=bob")).contains("LockNotAcquiredException");
+			assertThat(current.get("/named/release?key=page&name=ann")).isEqualTo("true");
+		}
+	}
+
 	private static void assertNamedLock(Ledger other, Ledger holder, String backend) {
 		String acquire = "/named/acquire?key=draft&name={n}";
 		if (!WITH_NAMED_LOCKS.contains(backend)) {
 			assertThat(holder.get(acquire, "ann")).contains("'" + backend + "' cannot keep a lock for a name");
 			return;
 		}
-		// The first release has room for 64 characters of an owner
 		for (String name : List.of("ann", "Zoë".repeat(40))) {
 			// The release of the other instance may be under way
 			await().until(() -> holder.get(acquire, name), name::equals);
@@ -204,6 +176,15 @@ class RollingUpgradeTests {
 			other.hold("draft", LockMode.EFFICIENCY);
 			assertThat(holder.get(acquire, name)).contains("LockNotAcquiredException");
 			other.release("draft");
+		}
+	}
+
+	private static void assertSharedLocks(Ledger old, Ledger current, String backend) {
+		assertSharedLock(old, current, backend);
+		assertSharedLock(current, old, backend);
+		if (WITH_SHARED_LOCKS.contains(backend)) {
+			assertThat(List.of(old.get("/shared/acquire?key=rates"), current.get("/shared/acquire?key=rates")))
+				.containsOnly("shared");
 		}
 	}
 
@@ -228,52 +209,22 @@ class RollingUpgradeTests {
 		other.release("prices");
 	}
 
-	/** The named locks, readers and submissions that the old instance stores. */
-	private static void assertFourthFormat(Ledger old, Ledger current, String backend) {
-		assertNamedLock(current, old, backend);
-		assertSharedLock(current, old, backend);
-		if (WITH_NAMED_LOCKS.contains(backend)) {
-			assertThat(old.get("/named/acquire?key=page&name=ann")).isEqualTo("ann");
-			assertThat(current.get("/named/acquire?key=page&name=bob")).contains("LockNotAcquiredException");
-			assertThat(current.get("/named/release?key=page&name=ann")).isEqualTo("true");
-		}
-		if (WITH_SHARED_LOCKS.contains(backend)) {
-			assertThat(List.of(old.get("/shared/acquire?key=rates"), current.get("/shared/acquire?key=rates")))
-				.containsOnly("shared");
-		}
-		assertThat(List.of(old.submit("first"), current.submit("second"))).containsOnly("accepted");
-		assertThat(List.of(current.submit("first"), old.submit("second")))
-			.allMatch((response) -> response.contains("LockNotAcquiredException"));
-		assertSubmissions(old, current, "from-old");
-		assertSubmissions(current, old, "from-current");
-		// The fourth release takes these two for one user
-		assertThat(Stream.of("1", "2")
-			.map((member) -> current.submit("/submit/body", "vote", Map.of("Login", "gateway", "X-Member", member))))
-			.containsOnly("accepted");
-	}
-
-	/** The digest of a request, and the label in the owner of the second lock. */
-	private static void assertFifthFormat(Ledger first, Ledger second, String order) {
-		Map<String, String> user = Map.of("Login", "ann");
-		assertThat(first.submit("/submit/stamped", order, user)).isEqualTo("accepted");
-		assertThat(second.submit("/submit/stamped", order, user)).as("only the digests are equal")
-			.contains("LockNotAcquiredException");
-		assertThat(first.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "1")))
-			.isEqualTo("accepted");
-		assertThat(second.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "2")))
-			.as("only the labels differ")
-			.isEqualTo("accepted");
-	}
-
 	private static void assertSubmissions(Ledger first, Ledger second, String order) {
+		assertThat(first.submit(order)).isEqualTo("accepted");
+		assertThat(second.submit(order)).contains("LockNotAcquiredException");
 		for (String login : List.of("Login", "Authorization", "satoken")) {
-			for (String path : List.of("/submit/body", "/submit/list")) {
+			for (String path : List.of("/submit/body", "/submit/list", "/submit/stamped")) {
 				Map<String, String> user = Map.of(login, "ann");
 				assertThat(first.submit(path, order + login, user)).isEqualTo("accepted");
 				assertThat(second.submit(path, order + login, user)).as("%s %s %s", order, login, path)
 					.contains("LockNotAcquiredException");
 			}
 		}
+		assertThat(first.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "1")))
+			.isEqualTo("accepted");
+		assertThat(second.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "2")))
+			.as("another user with the same principal")
+			.isEqualTo("accepted");
 	}
 
 	private static long exclude(Ledger holder, Ledger other, String key, LockMode mode) {

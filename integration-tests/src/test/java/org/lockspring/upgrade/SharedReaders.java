@@ -11,7 +11,7 @@ import org.lockspring.core.LockOperations;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The readers of {@link LedgerProgram}, which need the fourth release. */
+/** The readers of {@link LedgerProgram}. */
 @RestController
 class SharedReaders {
 

@@ -7,8 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A small application that deposits into one account under a lock, and its calls. It uses
- * only the API of the third release.
+ * A small application that deposits into one account under a lock, and its calls.
  *
  * @param holder what happens to a lease that the application acquires at startup
  */
@@ -54,29 +53,8 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 		return this.entry == Entry.FUTURE || this.entry == Entry.MONO;
 	}
 
-	boolean isSecured() {
-		return has(Option.PRE_AUTHORIZE) || has(Option.POST_AUTHORIZE);
-	}
-
 	boolean isLockedByTransaction() {
 		return this.backend == Backend.TRANSACTION && this.lock != Lock.EFFICIENCY;
-	}
-
-	/** Return whether the library begins the transaction of the work. */
-	boolean hasTransactionOfLibrary() {
-		return isLockedByTransaction() || (isOnce() && this.lock != Lock.AT_MOST_ONCE);
-	}
-
-	/** Return whether a call can be refused after it has passed advice. */
-	boolean hasLateLock() {
-		return isLockedByTransaction() || isOnce();
-	}
-
-	/** Return whether advice may lie between the lock and the library's transaction. */
-	boolean hasOuterAdvice() {
-		return hasLateLock() && (has(Option.SPRING_RETRY) || has(Option.CIRCUIT_BREAKER)
-				|| (has(Option.TIMED) && !has(Option.TRANSACTIONAL))
-				|| this.aspects.stream().anyMatch((aspect) -> aspect.order() >= 0 || !has(Option.TRANSACTIONAL)));
 	}
 
 	/** Return the source of the bean with the locked method. */

@@ -87,7 +87,7 @@ final class SmallPrograms {
 		return values[this.random.nextInt(values.length)];
 	}
 
-	/** Leave out what no version accepts, and what is wrong even without a lock. */
+	/** Leave out what the library rejects, and what is wrong even without a lock. */
 	private static boolean isValid(SmallProgram program) {
 		boolean caches = Stream.of(Option.CACHE_PUT, Option.CACHE_EVICT, Option.CACHEABLE).anyMatch(program::has);
 		if (program.isAsynchronous() && (program.isOnce() || program.isLockedByTransaction()

@@ -15,7 +15,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The submissions of {@link LedgerProgram}, which need the fourth release. */
+/** The submissions of {@link LedgerProgram}. */
 @RestController
 class Submissions {
 
