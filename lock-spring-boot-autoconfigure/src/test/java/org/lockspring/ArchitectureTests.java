@@ -45,9 +45,7 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.internal.LibraryTimer;
-import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -469,13 +467,7 @@ class ArchitectureTests {
 	}
 
 	@ArchTest
-	static final ArchRule everyReportHasAnId = noClasses().that()
-		.doNotBelongToAnyOf(LockMistakes.class, Risk.class, Report.class, Reporter.class)
-		.should()
-		.accessTargetWhere(DescribedPredicate.describe("a report without an id is made",
-				(JavaAccess<?> access) -> (access.getTargetOwner().isEquivalentTo(LockMistakes.class)
-						&& Set.of("report", "suspect").contains(access.getName()))))
-		.orShould()
+	static final ArchRule thereIsOneLoggingApi = noClasses().should()
 		.dependOnClassesThat()
 		.resideInAnyPackage("org.slf4j..", "java.util.logging..");
 

@@ -17,9 +17,10 @@ import java.util.stream.Stream;
 import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.bank.Call.Tenant;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.RedisServer;
 
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -100,7 +101,7 @@ final class Bank implements AutoCloseable {
 	/** Return the mistakes that the library has found or suspects. */
 	List<String> reports() {
 		return this.branches.stream()
-			.flatMap((branch) -> branch.bean(LockMistakes.class).listWithSuspected().stream())
+			.flatMap((branch) -> new LockMistakes(branch.bean(Reporter.class)).listWithSuspected().stream())
 			.map(LockAssumptions.Result::statement)
 			.toList();
 	}

@@ -31,6 +31,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RejectDuplicates;
 import org.lockspring.backend.internal.RunStore;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.sql.LockTables;
@@ -410,8 +411,8 @@ class AdviceOutcomeTests {
 
 		@Bean
 		RunStore runStore(DataSource database, BeanFactory beans) {
-			ProxyFactory store = new ProxyFactory(
-					new JdbcRunStore(database, LockTables.DEFAULT, beans, Duration.ofMinutes(1), Duration.ofDays(90)));
+			ProxyFactory store = new ProxyFactory(new JdbcRunStore(database, LockTables.DEFAULT, beans,
+					Duration.ofMinutes(1), Duration.ofDays(90), new Reporter()));
 			store.addAdvice(
 					(MethodInterceptor) (call) -> call.getMethod().getName().equals("now") ? this.now : call.proceed());
 			return (RunStore) store.getProxy();

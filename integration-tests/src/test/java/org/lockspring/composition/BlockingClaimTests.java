@@ -10,6 +10,7 @@ import org.lockspring.LockRetryPredicate;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
@@ -31,13 +32,13 @@ class BlockingClaimTests extends ClaimContract {
 	@Override
 	Engine start(DriverManagerDataSource database, MemoryLockBackend store) {
 		JdbcFencingGuard guard = new JdbcFencingGuard(database, "memory", Duration.ofSeconds(1), Duration.ofDays(1));
-		TransactionFence fence = new TransactionFence(() -> List.of(guard), false, () -> false);
+		TransactionFence fence = new TransactionFence(() -> List.of(guard), false, () -> false, new Reporter());
 		JdbcTransactionManager manager = new JdbcTransactionManager(database);
 		fence.register(manager);
 		TransactionTemplate transaction = new TransactionTemplate(manager);
 		transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
 		LockTemplate locks = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
-				List.of(fence, new DeferredRelease()));
+				List.of(fence, new DeferredRelease(new Reporter())));
 		JdbcTemplate jdbc = new JdbcTemplate(database);
 		return new Engine() {
 
@@ -88,8 +89,8 @@ class BlockingClaimTests extends ClaimContract {
 		try (JdbcFencingGuard guard = new JdbcFencingGuard(database, "memory", Duration.ofSeconds(1),
 				Duration.ofDays(1));
 				LockTemplate rival = new LockTemplate(store, LongTtl.settings("app"));
-				LockTemplate locks = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
-						List.of(new TransactionFence(() -> List.of(guard), true, () -> false), refusing))) {
+				LockTemplate locks = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"), List
+					.of(new TransactionFence(() -> List.of(guard), true, () -> false, new Reporter()), refusing))) {
 			new TransactionTemplate(new JdbcTransactionManager(database)).executeWithoutResult((status) -> {
 				assertThatIllegalStateException().isThrownBy(() -> locks.execute(REQUEST, (lease) -> true));
 				try (LockLease next = rival.acquireDetached(REQUEST)) {

@@ -35,6 +35,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
@@ -368,8 +369,10 @@ class JoinTransactionTests {
 		new ApplicationContextRunner()
 			.withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class, LockFencingAutoConfiguration.class))
 			.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory")
-			.withBean("ordersFence", TransactionFence.class, () -> new TransactionFence(List::of, true, () -> true))
-			.withBean("stockFence", TransactionFence.class, () -> new TransactionFence(List::of, true, () -> true))
+			.withBean("ordersFence", TransactionFence.class,
+					() -> new TransactionFence(List::of, true, () -> true, new Reporter()))
+			.withBean("stockFence", TransactionFence.class,
+					() -> new TransactionFence(List::of, true, () -> true, new Reporter()))
 			.withBean("ordersRelease", DeferredRelease.class)
 			.withBean("stockRelease", DeferredRelease.class)
 			.run((context) -> assertThat(

@@ -9,6 +9,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
@@ -38,7 +39,7 @@ class ReactiveClaimTests extends ClaimContract {
 		TransactionalOperator transaction = TransactionalOperator
 			.create(new FencedR2dbcTransactionManager(connections, guard), definition);
 		LockTemplate template = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
-				List.of(new R2dbcLeaseParticipant(false, false)));
+				List.of(new R2dbcLeaseParticipant(false, false, new Reporter())));
 		DatabaseClient client = DatabaseClient.create(connections);
 		Mono<Long> deposit = new ReactiveLockTemplate(template).execute(REQUEST, (lease) -> transaction
 			.transactional(client.sql("UPDATE account SET balance = balance + 1").fetch().rowsUpdated()));

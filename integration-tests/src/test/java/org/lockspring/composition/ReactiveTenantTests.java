@@ -30,11 +30,11 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.sql.LockTables;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.UsesServer;
@@ -221,7 +221,7 @@ class ReactiveTenantTests {
 		}
 
 		static String reports(ApplicationContext instance) {
-			return instance.getBean(LockMistakes.class).listWithSuspected().toString();
+			return LockMistakes.of(instance).listWithSuspected().toString();
 		}
 
 	}

@@ -17,9 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -173,7 +173,7 @@ class TaskLockTests {
 				ended.acquireUninterruptibly();
 			});
 			assertThat(wallets.balance()).isEqualTo(balance);
-			assertThat(context.getBean(LockMistakes.class).list()).singleElement().asString().contains(REPORT);
+			assertThat(LockMistakes.of(context).list()).singleElement().asString().contains(REPORT);
 		});
 	}
 

@@ -5,11 +5,11 @@ import java.util.function.Supplier;
 
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.beans.factory.BeanFactory;

@@ -12,6 +12,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRun;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
@@ -94,7 +95,7 @@ enum CleanedTable {
 			}
 			case RUN -> {
 				JdbcRunStore store = new JdbcRunStore(database, tables, new DefaultListableBeanFactory(), timeout,
-						RETENTION);
+						RETENTION, new Reporter());
 				store.add(new LockRun(USED, "forever", null, LockRun.Outcome.COMMITTED, "me", Instant.EPOCH,
 						Duration.ZERO));
 				yield store;

@@ -9,7 +9,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
@@ -20,6 +19,7 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.observation.LockObservations;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.boot.WebApplicationType;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.sql.LockTables;
@@ -72,7 +73,7 @@ class LargeTableTests {
 					+ "(ARRAY['COMMITTED', 'FAILED'])[1 + i % 2], 'kept', "
 					+ "lpad(i::text, 24, '0'), 1 FROM generate_series(1, 200000) AS i; ANALYZE lock_run");
 			try (JdbcRunStore store = new JdbcRunStore(this.pool, LockTables.DEFAULT, new DefaultListableBeanFactory(),
-					LongTtl.VALUE, CleanedTable.RETENTION)) {
+					LongTtl.VALUE, CleanedTable.RETENTION, new Reporter())) {
 				long before = pagesRead();
 				// Other plans need millions of rows to go wrong
 				new JdbcTemplate(this.pool).execute("SET plan_cache_mode = force_generic_plan");

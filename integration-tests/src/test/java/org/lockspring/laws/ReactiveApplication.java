@@ -15,6 +15,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.laws.ReactivePrograms.Backend;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
@@ -84,7 +85,8 @@ final class ReactiveApplication implements AutoCloseable {
 		ConnectionPool others = database.pool(2, false);
 		R2dbcFencingGuard guard = new R2dbcFencingGuard(others, LockTables.DEFAULT, name, LongTtl.VALUE,
 				Duration.ofDays(7));
-		List<TransactionFence> fence = List.of(new TransactionFence(() -> List.of(guard), true, () -> true));
+		List<TransactionFence> fence = List
+			.of(new TransactionFence(() -> List.of(guard), true, () -> true, new Reporter()));
 		this.sender = new LockTemplate(this.store, LongTtl.settings("laws"));
 		this.rival = new LockTemplate(backends, LongTtl.settings("laws"), fence);
 		this.older = new LockTemplate(backends, LongTtl.settings("laws"), fence);

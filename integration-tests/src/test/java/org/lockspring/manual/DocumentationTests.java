@@ -8,6 +8,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,7 +181,7 @@ class DocumentationTests {
 				.forEach((property) -> examples.add(Map.entry(property.group(1), property.group(2))));
 		}
 		Map<String, String> types = new HashMap<>(properties());
-		Risk.declarable().forEach((risk) -> types.put(risk.property(), List.class.getName()));
+		EnumSet.allOf(Risk.class).forEach((risk) -> types.put(risk.property(), List.class.getName()));
 		for (Map.Entry<?, ?> example : examples) {
 			String name = example.getKey().toString();
 			if (name.startsWith("lock.") || name.startsWith("management.endpoint.locks.")) {

@@ -32,10 +32,10 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.LockFaults;
 import org.lockspring.testing.Examples;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.context.ApplicationContext;
@@ -190,7 +190,7 @@ class KafkaRecipeTests {
 	}
 
 	private static List<String> reports(ApplicationContext instance) {
-		return instance.getBean(LockMistakes.class).listWithSuspected().stream().map(Object::toString).toList();
+		return LockMistakes.of(instance).listWithSuspected().stream().map(Object::toString).toList();
 	}
 
 	@Test

@@ -25,13 +25,13 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.WorkAlreadyDoneException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.messaging.Inbox.Attempts;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.FreePorts;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
@@ -574,7 +574,7 @@ abstract class ListenerContract {
 	}
 
 	static String reports(ConfigurableApplicationContext instance) {
-		return instance.getBean(LockMistakes.class).listWithSuspected().toString();
+		return LockMistakes.of(instance).listWithSuspected().toString();
 	}
 
 	final String id(String name) {

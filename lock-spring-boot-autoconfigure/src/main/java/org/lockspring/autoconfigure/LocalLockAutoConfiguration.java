@@ -10,10 +10,10 @@ import org.lockspring.internal.report.Risk;
 import org.lockspring.memory.MemoryLockBackend;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -29,6 +29,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 @AutoConfiguration(before = { LockAutoConfiguration.class, LockFencingAutoConfiguration.class })
 @ConditionalOnSwitch(name = "lock.enabled", havingValue = false)
+@Import(ReporterConfiguration.class)
 public final class LocalLockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
@@ -38,12 +39,11 @@ public final class LocalLockAutoConfiguration implements AopInfrastructureBean {
 	}
 
 	@Bean
-	LockBackends distributedLockLocalBackends(MemoryLockBackend memory, BeanFactory beanFactory) {
-		Reporter.of(beanFactory)
-			.suspect(Risk.LOCKS_DISABLED, "lock.enabled is false",
-					"locks exist only in the memory of this process, and transactions are not fenced. Other instances "
-							+ "can run the same code at the same time",
-					"Use this only for local development");
+	LockBackends distributedLockLocalBackends(MemoryLockBackend memory, Reporter reporter) {
+		reporter.suspect(Risk.LOCKS_DISABLED, "lock.enabled is false",
+				"locks exist only in the memory of this process, and transactions are not fenced. Other instances "
+						+ "can run the same code at the same time",
+				"Use this only for local development");
 		return new LockBackends(memory, memory);
 	}
 

@@ -63,6 +63,7 @@ import org.springframework.util.ClassUtils;
 		before = LockAutoConfiguration.class)
 @ConditionalOnClass({ ConnectionFactory.class, R2dbcTransactionManager.class })
 @EnableConfigurationProperties({ LockProperties.class, LockR2dbcAutoConfiguration.GuardProperties.class })
+@Import(ReporterConfiguration.class)
 public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LockR2dbcAutoConfiguration.class);
@@ -70,18 +71,18 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnMissingBean
 	R2dbcLeaseParticipant distributedLockR2dbcLeaseParticipant(LockProperties properties,
-			ListableBeanFactory beanFactory) {
+			ListableBeanFactory beanFactory, Reporter reporter) {
 		boolean jdbcGuard = beanFactory.containsBean("distributedLockSenderOnlyGuard")
 				|| (ClassUtils.isPresent("org.springframework.jdbc.core.JdbcTemplate", getClass().getClassLoader())
 						&& beanFactory.getBeanNamesForType(JdbcFencingGuard.class, false, false).length > 0);
-		return new R2dbcLeaseParticipant(properties.fencing().claimOnAcquire(), jdbcGuard);
+		return new R2dbcLeaseParticipant(properties.fencing().claimOnAcquire(), jdbcGuard, reporter);
 	}
 
 	@Bean
 	@ConditionalOnLocksEnabled
 	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
 	SmartInitializingSingleton distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
-			ObjectProvider<LockDefinitionValidator> definitions) {
+			ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
 		return () -> definitions.ifAvailable((locked) -> {
 			List<String> methods = Stream
 				.concat(locked.requests(LockMode.CORRECTNESS).stream().map(LockRequest::caller),
@@ -89,7 +90,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 				.distinct()
 				.toList();
 			if (!methods.isEmpty()) {
-				reportUnfenced(beanFactory, methods);
+				reportUnfenced(beanFactory, methods, reporter);
 				beanFactory.getBeanProvider(R2dbcFencingGuard.class)
 					.stream()
 					.filter(R2dbcFencingGuard::supportsProbe)
@@ -123,7 +124,7 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	record GuardProperties(@DefaultValue("true") boolean enabled) implements AopInfrastructureBean {
 	}
 
-	private static void reportUnfenced(ListableBeanFactory beanFactory, List<String> methods) {
+	private static void reportUnfenced(ListableBeanFactory beanFactory, List<String> methods, Reporter reporter) {
 		// Otherwise, the methods may use another manager, or another guard
 		boolean alone = beanFactory.getBeanNamesForType(TransactionManager.class).length == 1
 				&& beanFactory.getBeanProvider(FencingGuard.class)
@@ -131,14 +132,13 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 					.allMatch(R2dbcFencingGuard.class::isInstance);
 		beanFactory.getBeansOfType(ReactiveTransactionManager.class).forEach((name, manager) -> {
 			if (!(manager instanceof FencedR2dbcTransactionManager)) {
-				Reporter.of(beanFactory)
-					.report(new Report(Risk.UNFENCED_REACTIVE_MANAGER,
-							alone && manager instanceof R2dbcTransactionManager, methods.toString(),
-							("these methods use locks with mode = CORRECTNESS, and the transactions of bean '%s' are "
-									+ "not fenced: a holder that has stalled can still write there")
-								.formatted(name),
-							"If it is for R2DBC, let it extend FencedR2dbcTransactionManager")
-						.named(name));
+				reporter.report(new Report(Risk.UNFENCED_REACTIVE_MANAGER,
+						alone && manager instanceof R2dbcTransactionManager, methods.toString(),
+						("these methods use locks with mode = CORRECTNESS, and the transactions of bean '%s' are "
+								+ "not fenced: a holder that has stalled can still write there")
+							.formatted(name),
+						"If it is for R2DBC, let it extend FencedR2dbcTransactionManager")
+					.named(name));
 			}
 		});
 	}

@@ -4,6 +4,7 @@ import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.boot.BootSpecific;
 import org.lockspring.autoconfigure.internal.check.HttpClientCheck;
 import org.lockspring.autoconfigure.internal.condition.OnListCondition;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -24,8 +25,9 @@ import org.springframework.web.client.RestClient;
 class TokenSendingConfiguration implements AopInfrastructureBean {
 
 	@Bean
-	HttpClientCheck distributedLockHttpClientCheck(ListableBeanFactory beanFactory, LockProperties properties) {
-		return new HttpClientCheck(beanFactory, properties.fencing().http().hosts());
+	HttpClientCheck distributedLockHttpClientCheck(ListableBeanFactory beanFactory, LockProperties properties,
+			Reporter reporter) {
+		return new HttpClientCheck(beanFactory, properties.fencing().http().hosts(), reporter);
 	}
 
 	/**

@@ -21,6 +21,8 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.util.Assert;
 
 /**
@@ -35,11 +37,11 @@ import org.springframework.util.Assert;
  *
  * @since 0.1.0
  */
-public final class SenderLocks implements AopInfrastructureBean {
+public final class SenderLocks implements BeanFactoryAware, AopInfrastructureBean {
 
 	private final StoredNames names;
 
-	private final Reporter reporter;
+	private final Reporter reporter = new Reporter();
 
 	private final Supplier<List<LeaseHooks>> participants;
 
@@ -58,8 +60,13 @@ public final class SenderLocks implements AopInfrastructureBean {
 			@Nullable Supplier<@Nullable String> currentHeader) {
 		this.names = new StoredNames(settings.namespace());
 		this.participants = () -> LeaseHooks.of(participants.get());
-		this.reporter = Reporter.among(participants);
 		this.currentHeader = currentHeader;
+	}
+
+	/** Report mistakes as the application's properties say. Called by Spring. */
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.reporter.join(beanFactory);
 	}
 
 	/**

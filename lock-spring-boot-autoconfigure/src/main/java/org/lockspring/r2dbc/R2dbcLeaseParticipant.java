@@ -22,8 +22,6 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
@@ -37,13 +35,13 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
  *
  * @since 0.1.0
  */
-public final class R2dbcLeaseParticipant implements ReactiveParticipant, BeanFactoryAware, AopInfrastructureBean {
+public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfrastructureBean {
 
 	private final boolean claimOnAcquire;
 
 	private final boolean jdbcGuard;
 
-	private final Reporter reporter = new Reporter();
+	private final Reporter reporter;
 
 	/**
 	 * Create a participant.
@@ -52,14 +50,10 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, BeanFac
 	 * @param jdbcGuard whether the application also has a JDBC guard, which may use the
 	 * same table
 	 */
-	public R2dbcLeaseParticipant(boolean claimOnAcquire, boolean jdbcGuard) {
+	public R2dbcLeaseParticipant(boolean claimOnAcquire, boolean jdbcGuard, Reporter reporter) {
+		this.reporter = reporter;
 		this.claimOnAcquire = claimOnAcquire;
 		this.jdbcGuard = jdbcGuard;
-	}
-
-	@Override
-	public void setBeanFactory(BeanFactory beanFactory) {
-		this.reporter.join(beanFactory);
 	}
 
 	@Override

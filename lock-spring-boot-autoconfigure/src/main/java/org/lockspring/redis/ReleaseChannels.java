@@ -55,14 +55,15 @@ final class ReleaseChannels {
 
 	private final Container container = new Container();
 
-	private final Reporter reporter = new Reporter();
+	private final Reporter reporter;
 
 	private volatile boolean canPublish = true;
 
 	private volatile boolean canSubscribe = true;
 
-	ReleaseChannels(RedisConnectionFactory connectionFactory, KeylessCommands keyless, String address,
-			Duration linger) {
+	ReleaseChannels(RedisConnectionFactory connectionFactory, KeylessCommands keyless, String address, Duration linger,
+			Reporter reporter) {
+		this.reporter = reporter;
 		this.keyless = keyless;
 		this.address = address;
 		this.linger = linger;
@@ -77,10 +78,6 @@ final class ReleaseChannels {
 		this.container.setMaxSubscriptionRegistrationWaitingTime(RETRY_INTERVAL.toMillis());
 		this.container.afterPropertiesSet();
 		this.container.start();
-	}
-
-	Reporter reporter() {
-		return this.reporter;
 	}
 
 	String address() {

@@ -18,8 +18,6 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
 import org.lockspring.assumption.UnmetAssumptions;
 import org.lockspring.assumption.internal.StoreProbe;
 import org.lockspring.backend.Assumption;
@@ -56,7 +54,7 @@ class ActuatorLimitTests {
 
 	private final LockAssumptions assumptions = new LockAssumptions(this.backends,
 			() -> List.of(new LockAssumptions.Source("test", (mode) -> brokenAssumptions())), UnmetAssumptions.WARN,
-			Duration.ZERO, new LockMistakes(OnMistake.WARN));
+			Duration.ZERO);
 
 	private final List<LockLease> leases = new ArrayList<>();
 

@@ -16,9 +16,8 @@ import org.lockspring.annotation.internal.method.LockKeyExpression;
 import org.lockspring.annotation.internal.method.LockedMethods;
 import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.assumption.LockAssumptions.Result;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
 import org.lockspring.core.LockSettings;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.cache.CacheManager;
@@ -45,7 +44,7 @@ class AnnotationMistakeTests {
 	private static final Method RUN = ReflectionUtils.findMethod(Job.class, "run", String.class, User.class,
 			String.class);
 
-	private final LockMistakes mistakes = new LockMistakes(OnMistake.WARN);
+	private final LockMistakes mistakes = LockMistakes.warning();
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
@@ -230,8 +229,7 @@ class AnnotationMistakeTests {
 		DefaultListableBeanFactory beanFactory = new DefaultListableBeanFactory();
 		beanFactory.addEmbeddedValueResolver(environment::resolveRequiredPlaceholders);
 		beanFactory.registerSingleton("settings", new LockSettings("test", Duration.ofMinutes(5), Duration.ZERO));
-		beanFactory.registerSingleton("mistakes", this.mistakes);
-		return Locks.methods(beanFactory);
+		return Locks.methods(beanFactory, this.mistakes.reporter());
 	}
 
 	public record User(long id, String name) {

@@ -16,8 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockKeyException;
 import org.lockspring.annotation.internal.method.LockKeyExpression;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.annotation.AliasFor;
@@ -36,7 +35,7 @@ class KeyListTests {
 
 	private static final String HEX = "T(java.util.HexFormat).of().formatHex";
 
-	private final LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
+	private final LockMistakes mistakes = LockMistakes.failing();
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '^', commentCharacter = '~', textBlock = """
@@ -168,9 +167,7 @@ class KeyListTests {
 	}
 
 	private List<String> keys(String key, List<?> coupons) {
-		DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
-		beans.registerSingleton("mistakes", this.mistakes);
-		return Locks.methods(beans)
+		return Locks.methods(new DefaultListableBeanFactory(), this.mistakes.reporter())
 			.prepare(MergedAnnotation.of(DistributedLock.class, Map.of("key", key)), PLACE, Shop.class)
 			.key()
 			.keys(call(coupons));

@@ -29,6 +29,7 @@ import org.lockspring.LockKeyException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.autoconfigure.internal.annotation.DistributedLockBeanPostProcessor;
 import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.context.annotation.AdviceMode;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -106,7 +107,7 @@ class LockKeyUseTests {
 		try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
 			context.registerBean(Configured.class);
 			context.registerBean(DistributedLockBeanPostProcessor.class,
-					() -> new DistributedLockBeanPostProcessor(AdviceMode.PROXY));
+					() -> new DistributedLockBeanPostProcessor(AdviceMode.PROXY, new Reporter()));
 			context.registerBean(LockDefinitionValidator.class);
 			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(context::refresh)
 				.withMessageContaining("${app.");

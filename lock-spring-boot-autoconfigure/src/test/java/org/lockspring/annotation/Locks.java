@@ -6,6 +6,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.internal.method.LockedMethods;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.web.internal.submission.SubmissionPlanner;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -59,7 +60,11 @@ public final class Locks {
 	}
 
 	static LockedMethods methods(ConfigurableBeanFactory beanFactory) {
-		return new LockedMethods(beanFactory, AdviceMode.PROXY, new SubmissionPlanner(beanFactory));
+		return methods(beanFactory, new Reporter());
+	}
+
+	static LockedMethods methods(ConfigurableBeanFactory beanFactory, Reporter reporter) {
+		return new LockedMethods(beanFactory, AdviceMode.PROXY, new SubmissionPlanner(beanFactory, reporter), reporter);
 	}
 
 }

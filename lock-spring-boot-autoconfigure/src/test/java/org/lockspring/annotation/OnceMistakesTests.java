@@ -13,11 +13,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.WorkAlreadyDoneException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.once.CurrentRun;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.RunPeriod;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;

@@ -4,8 +4,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
-import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -26,8 +26,8 @@ class LockMistakesTests {
 	void mistakeIsLoggedOnceAndListedWithTheAssumptions(CapturedOutput output) {
 		this.runner.withPropertyValues("lock.correctness.unmet-assumptions=fail").run((context) -> {
 			LockMistakes mistakes = LockMistakes.of(context);
-			Reporter.of(mistakes).report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
-			Reporter.of(mistakes).report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+			mistakes.reporter().report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+			mistakes.reporter().report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
 			assertThat(output.getAll()).containsOnlyOnce("Orders#ship key: it is a constant. Write #id");
 			LockAssumptions assumptions = context.getBean(LockAssumptions.class);
 			assertThat(assumptions.latest()).singleElement().satisfies((entry) -> {
@@ -43,7 +43,8 @@ class LockMistakesTests {
 		this.runner.withPropertyValues("lock.on-mistake=fail").run((context) -> {
 			for (int call = 0; call < 2; call++) {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
-					.isThrownBy(() -> Reporter.of(LockMistakes.of(context))
+					.isThrownBy(() -> LockMistakes.of(context)
+						.reporter()
 						.report(Risk.CONSTANT_KEY, "lock.ttl", "it has no unit", "Write 30s"))
 					.withMessageStartingWith("lock.ttl: it has no unit. Write 30s");
 			}
@@ -52,11 +53,11 @@ class LockMistakesTests {
 
 	@Test
 	void numberOfRememberedMistakesIsBounded() {
-		LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
+		LockMistakes mistakes = LockMistakes.failing();
 		for (int i = 0; i < 1100; i++) {
 			String subject = "key " + i;
-			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(
-					() -> Reporter.of(mistakes).report(Risk.CONSTANT_KEY, subject, "it is wrong", "Correct it"));
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
+				.isThrownBy(() -> mistakes.reporter().report(Risk.CONSTANT_KEY, subject, "it is wrong", "Correct it"));
 		}
 		assertThat(mistakes.list()).hasSize(1000);
 	}

@@ -11,9 +11,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.internal.report.OldestVersion;
 import org.lockspring.internal.report.Report;
-import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.sql.LockTables;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
@@ -28,11 +28,11 @@ class OldestVersionTests {
 			"MySQL, 5.5.5-10.6.4-MariaDB, MariaDB 10.6", "MySQL, 5.5.5-10.11.2-MariaDB,", "MariaDB, 11.4.2-MariaDB,",
 			"MySQL, 5.7.25-TiDB-v8.5.0," })
 	void olderDatabaseIsReported(String product, String version, String reported) {
-		LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
+		LockMistakes mistakes = LockMistakes.failing();
 		LockTables tables = new LockTables(null, "lock_", List.of());
-		tables.setBeanFactory(new StaticListableBeanFactory(Map.of("distributedLockMistakes", mistakes)));
+		tables.setBeanFactory(new StaticListableBeanFactory(Map.of("reporter", mistakes.reporter())));
 		tables.in(product, version).verify("url", null);
-		assertThat(Reporter.of(mistakes).reports()).filteredOn((report) -> report.risk() == Risk.OLD_SERVER)
+		assertThat(mistakes.reporter().reports()).filteredOn((report) -> report.risk() == Risk.OLD_SERVER)
 			.extracting(Report::subject)
 			.isEqualTo(Stream.ofNullable(reported).toList());
 	}

@@ -1,11 +1,8 @@
 package org.lockspring.assumption;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Test;
@@ -16,11 +13,13 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.mockito.Mockito;
+import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -42,17 +41,8 @@ class ReporterTests {
 				"lock.on-mistake=fail");
 
 	@Test
-	void referenceListsEveryIdOnce() throws IOException {
-		assertThat(Pattern.compile("(?m)^\\| `([a-z]+(?:-[a-z]+)+)` \\|")
-			.matcher(Files.readString(Path.of("../docs/reference/mistakes.md")))
-			.results()
-			.map((row) -> row.group(1)))
-			.containsExactlyInAnyOrderElementsOf(Risk.declarable().stream().map(Risk::id).toList());
-	}
-
-	@Test
 	void declarationThatTheMessageShowsSilencesOnlyThatRiskAndSubject() {
-		List<Risk> risks = List.copyOf(Risk.declarable());
+		List<Risk> risks = List.copyOf(EnumSet.allOf(Risk.class));
 		List<String> declarations = new ArrayList<>();
 		this.failing.run((context) -> risks.forEach((risk) -> {
 			Throwable refusal = catchThrowable(() -> report(context, risk, risk + "#ship(long, String) key"));
@@ -89,25 +79,16 @@ class ReporterTests {
 	}
 
 	@Test
-	void beanOfTheApplicationDecidesAndFollowsTheDeclarations() {
-		this.failing.withBean(LockMistakes.class, () -> new LockMistakes(OnMistake.WARN))
-			.withPropertyValues("lock.intended.replica-read=*")
+	void templateOfTheApplicationFollowsItsProperties() {
+		this.failing
+			.withBean(LockTemplate.class, () -> new LockTemplate(new MemoryLockBackend(), new LockSettings("own")))
 			.run((context) -> {
-				report(context, Risk.REPLICA_READ, "Orders#list");
-				report(context, Risk.CONSTANT_KEY, "Orders#ship");
-				assertThat(context.getBean(LockMistakes.class).list()).singleElement()
-					.asString()
-					.contains("Orders#ship");
-			});
-	}
+				context.getBean(LockTemplate.class).execute("k", (lease) -> Stream.of("lazy"));
 
-	@Test
-	void mockedBeanDoesNotBreakTheLocks() {
-		this.failing.withBean(LockMistakes.class, () -> Mockito.mock(LockMistakes.class)).run((context) -> {
-			String result = context.getBean(LockTemplate.class)
-				.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS), (lease) -> "ran");
-			assertThat(result).isEqualTo("ran");
-		});
+				assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
+					.asString()
+					.contains("lazy-result");
+			});
 	}
 
 	@Test
@@ -140,7 +121,7 @@ class ReporterTests {
 	}
 
 	private static void report(BeanFactory context, Risk risk, String subject) {
-		Reporter.of(context).report(risk, subject, "it is wrong", "Correct it");
+		context.getBean(Reporter.class).report(risk, subject, "it is wrong", "Correct it");
 	}
 
 }

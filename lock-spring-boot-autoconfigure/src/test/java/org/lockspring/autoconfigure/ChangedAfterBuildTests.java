@@ -22,8 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.internal.condition.ConditionInputs;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.Manual;
 
 import org.springframework.aot.generate.ClassNameGenerator;
@@ -198,7 +198,7 @@ class ChangedAfterBuildTests {
 					.instantiateClass(this.initializer)).initialize(context);
 				TestPropertyValues.of(properties).and("lock.on-mistake=fail").applyTo(context);
 				context.refresh();
-				return context.getBean(LockMistakes.class)
+				return LockMistakes.of(context)
 					.listWithSuspected()
 					.stream()
 					.map((mistake) -> mistake.statement() + ". " + mistake.remedy())

@@ -6,9 +6,10 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.testing.FreePorts;
+import org.lockspring.testing.LockMistakes;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -62,7 +63,7 @@ class MongoDatabaseCheckTests {
 	}
 
 	private static String reports(ApplicationContext context) {
-		return context.getBean(LockMistakes.class).listWithSuspected().toString();
+		return LockMistakes.of(context).listWithSuspected().toString();
 	}
 
 	/** The module of Spring Boot for MongoDB would disturb other tests. */

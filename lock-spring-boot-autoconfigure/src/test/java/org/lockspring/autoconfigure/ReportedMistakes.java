@@ -2,7 +2,8 @@ package org.lockspring.autoconfigure;
 
 import java.util.List;
 
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.testing.LockMistakes;
+
 import org.springframework.context.ApplicationContext;
 
 /** The reports of an application, as its log shows them. */
@@ -12,7 +13,7 @@ public final class ReportedMistakes {
 	}
 
 	public static List<String> of(ApplicationContext context) {
-		return context.getBean(LockMistakes.class)
+		return LockMistakes.of(context)
 			.list()
 			.stream()
 			.map((mistake) -> mistake.statement() + ". " + mistake.remedy())

@@ -9,12 +9,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 import org.redisson.api.RedissonClient;
+
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -106,7 +107,7 @@ class UnusedRedisTests {
 		runner.run((context) -> {
 			assertThat(context.getBean(LockBackends.class).efficiency().name()).isEqualTo(backend);
 			context.getBean(LockTemplate.class).execute(LockRequest.of("k"), (lease) -> null);
-			context.getBean(LockMistakes.class).listWithSuspected().forEach((report) -> reports.add(report.toString()));
+			LockMistakes.of(context).listWithSuspected().forEach((report) -> reports.add(report.toString()));
 		});
 		return reports;
 	}

@@ -21,8 +21,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -117,7 +117,7 @@ class WrappedPoolTests {
 			.withPropertyValues("spring.datasource.hikari.maximum-pool-size=2",
 					"spring.datasource.hikari.connection-timeout=250")
 			.run((context) -> {
-				assertThat(context.getBean(LockMistakes.class).listWithSuspected()).isEmpty();
+				assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
 				assertThat(context.getBean("lockDataSource")).isInstanceOf(ProxyDataSource.class);
 				DataSource primary = context.getBean("dataSource", DataSource.class);
 				try (Connection first = primary.getConnection();
@@ -130,7 +130,7 @@ class WrappedPoolTests {
 	}
 
 	private static List<String> reports(ApplicationContext context) {
-		return context.getBean(LockMistakes.class)
+		return LockMistakes.of(context)
 			.listWithSuspected()
 			.stream()
 			.map(LockAssumptions.Result::remedy)

@@ -22,6 +22,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.core.internal.lease.LostCounterRepair;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 
@@ -77,7 +78,7 @@ public abstract class OversizedTokenContract {
 		LockBackend backend = backend();
 		LockBackends backends = new LockBackends(backend, backend);
 		this.guard = new JdbcFencingGuard(this.guarded, backend.name(), Duration.ofSeconds(30), Duration.ofDays(7));
-		TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, () -> false);
+		TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, () -> false, new Reporter());
 		this.senders = new SenderLocks(SETTINGS, () -> List.of(fence), null);
 		this.locks = new LockTemplate(backends, SETTINGS, List.of(fence, new LostCounterRepair(backends)));
 	}

@@ -8,7 +8,9 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.assumption.LockMistakes;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.testing.LockMistakes;
+
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -43,7 +45,7 @@ class WebhookRecipeTests {
 	private Webhooks webhooks;
 
 	@Autowired
-	private LockMistakes mistakes;
+	private Reporter reporter;
 
 	private int deliver(String id, String order) throws Exception {
 		return this.http.perform(MockMvcRequestBuilders.post("/events").param("id", id).param("order", order))
@@ -56,9 +58,9 @@ class WebhookRecipeTests {
 	void senderGetsSuccessOnlyIfItsOwnEventIsDone() throws Exception {
 		assertThat(deliver("first", "17")).isEqualTo(200);
 		assertThat(deliver("first", "17")).isEqualTo(200);
-		assertThat(this.mistakes.list()).isEmpty();
+		assertThat(new LockMistakes(this.reporter).list()).isEmpty();
 		assertThat(deliver("second", "17")).isEqualTo(500);
-		assertThat(this.mistakes.list()).singleElement()
+		assertThat(new LockMistakes(this.reporter).list()).singleElement()
 			.satisfies((mistake) -> assertThat(mistake.statement()).contains("Webhooks#handle", "inner call"));
 		assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(() -> this.webhooks.handle("second", "17"))
 			.withMessageContainingAll("'event:second' is NOT done", "'receipt:17'")

@@ -14,12 +14,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.LeaderOnly;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.leader.Instances.Journal;
 import org.lockspring.leader.Instances.Scheduling;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.ApplicationArguments;

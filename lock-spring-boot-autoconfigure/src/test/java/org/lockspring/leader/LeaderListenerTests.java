@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.LeaderOnly;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.leader.Instances.Journal;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;

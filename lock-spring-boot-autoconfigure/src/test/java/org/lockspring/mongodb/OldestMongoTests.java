@@ -7,10 +7,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockBackendContract;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.UsesServer;
 
@@ -52,7 +52,7 @@ class OldestMongoTests extends LockBackendContract {
 			.withPropertyValues("lock.on-mistake=fail")
 			.run((context) -> {
 				context.getBean(LockTemplate.class).execute("job", (lease) -> "ran");
-				assertThat(context.getBean(LockMistakes.class).listWithSuspected()).singleElement()
+				assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
 					.asString()
 					.contains("without a journal");
 			});

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 
 import io.r2dbc.spi.ConnectionFactory;
@@ -18,8 +17,6 @@ import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
@@ -33,12 +30,12 @@ import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
-import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.r2dbc.connection.init.ResourceDatabasePopulator;
@@ -178,9 +175,8 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 
 	@Test
 	void innerCommitUnderALockInsideASnapshotIsSuspected() {
-		LockMistakes mistakes = new LockMistakes(OnMistake.FAIL);
-		R2dbcLeaseParticipant participant = new R2dbcLeaseParticipant(true, false);
-		participant.setBeanFactory(new StaticListableBeanFactory(Map.of("mistakes", mistakes)));
+		LockMistakes mistakes = LockMistakes.failing();
+		R2dbcLeaseParticipant participant = new R2dbcLeaseParticipant(true, false, mistakes.reporter());
 		MemoryLockBackend store = new MemoryLockBackend();
 		try (LockTemplate template = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
 				List.of(participant))) {

@@ -13,13 +13,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.testing.CheckedThread;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -109,7 +109,7 @@ class OldCountersTests {
 				.lines()
 				.filter((line) -> line.matches(".*WARN.*three quarters.*fence-retention=1h.*"))).hasSize(warnings);
 			assertThat(assumptions.unmet()).isEmpty();
-			assertThat(context.getBean(LockMistakes.class).list()).isEmpty();
+			assertThat(LockMistakes.of(context).list()).isEmpty();
 		});
 	}
 
@@ -122,7 +122,7 @@ class OldCountersTests {
 		info.setProperty("b:1.used_memory", "80");
 		info.setProperty("b:1.maxmemory", maxmemory);
 		info.setProperty("b:1.total_system_memory", machine);
-		Reporter reporter = new Reporter(true);
+		Reporter reporter = LockMistakes.failing().reporter();
 		RedisMemory.check(info, Duration.ofDays(7), reporter);
 		assertThat(reporter.reports()).hasSize(reports);
 	}

@@ -10,11 +10,13 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.Assumption.Finding;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisSentinel;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.SteppedClock;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -40,7 +42,7 @@ class RedisAssumptionsTests {
 	void connect() {
 		this.connections = Connections.lettuce(this.server);
 		this.assumptions = new RedisAssumptions(this.connections, new KeylessCommands(this.connections),
-				Duration.ofHours(1));
+				Duration.ofHours(1), new Reporter());
 	}
 
 	@AfterEach
@@ -126,7 +128,8 @@ class RedisAssumptionsTests {
 			nodes.afterPropertiesSet();
 			nodes.start();
 			try {
-				RedisAssumptions all = new RedisAssumptions(nodes, new KeylessCommands(nodes), Duration.ofHours(1));
+				RedisAssumptions all = new RedisAssumptions(nodes, new KeylessCommands(nodes), Duration.ofHours(1),
+						new Reporter());
 				assertThat(all.check(LockMode.CORRECTNESS)).extracting(Assumption::finding)
 					.containsExactly(Finding.UNCHECKED, Finding.HOLDS, Finding.HOLDS, Finding.UNCHECKED,
 							Finding.UNCHECKED);
@@ -150,7 +153,8 @@ class RedisAssumptionsTests {
 					new RedisSentinelConfiguration(RedisSentinel.MASTER_NAME, Set.of(sentinel.sentinel().toString())));
 			client.afterPropertiesSet();
 			client.start();
-			this.assumptions = new RedisAssumptions(client, new KeylessCommands(client), Duration.ofHours(1));
+			this.assumptions = new RedisAssumptions(client, new KeylessCommands(client), Duration.ofHours(1),
+					new Reporter());
 			try {
 				await().until(() -> find(LockMode.EFFICIENCY, "Sentinel").evidence().startsWith("2 "));
 				assertThat(find(LockMode.EFFICIENCY, "Sentinel").finding()).isEqualTo(Finding.VIOLATED);
@@ -171,7 +175,8 @@ class RedisAssumptionsTests {
 		this.server.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-info", "-config", "-time");
 		LettuceConnectionFactory limited = Connections.lettuce(this.server, "app", "secret");
 		try {
-			RedisAssumptions unknown = new RedisAssumptions(limited, new KeylessCommands(limited), Duration.ofHours(1));
+			RedisAssumptions unknown = new RedisAssumptions(limited, new KeylessCommands(limited), Duration.ofHours(1),
+					new Reporter());
 			for (LockMode mode : LockMode.values()) {
 				assertThat(unknown.check(mode))
 					.allSatisfy((assumption) -> assertThat(assumption.finding()).isEqualTo(Finding.UNCHECKED));

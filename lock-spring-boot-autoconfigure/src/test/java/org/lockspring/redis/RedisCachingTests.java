@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 

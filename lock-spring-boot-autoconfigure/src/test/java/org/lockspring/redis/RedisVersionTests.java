@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
 
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -26,9 +27,11 @@ class RedisVersionTests {
 		info.putAll(Map.of("a:1.redis_version", "6.2.0", "b:1.redis_version", "6.0.20", "c:1.redis_version", "10.0.1"));
 		RedisConnectionFactory factory = mock(RedisConnectionFactory.class, RETURNS_DEEP_STUBS);
 		given(factory.getConnection().serverCommands().info()).willReturn(info);
-		RedisAssumptions assumptions = new RedisAssumptions(factory, new KeylessCommands(factory), Duration.ofHours(1));
+		Reporter reporter = new Reporter();
+		RedisAssumptions assumptions = new RedisAssumptions(factory, new KeylessCommands(factory), Duration.ofHours(1),
+				reporter);
 		assumptions.check(LockMode.EFFICIENCY);
-		assertThat(assumptions.reporter().reports()).extracting(Report::subject).containsExactly("Redis 6.0");
+		assertThat(reporter.reports()).extracting(Report::subject).containsExactly("Redis 6.0");
 	}
 
 }

@@ -37,7 +37,6 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.internal.StoreProbe;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
@@ -52,6 +51,7 @@ import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.Examples;
 import org.lockspring.testing.FaultProxy;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -549,7 +549,7 @@ class RedissonDeploymentTests {
 	}
 
 	private static String reports(ApplicationContext context) {
-		return context.getBean(LockMistakes.class).listWithSuspected().toString();
+		return LockMistakes.of(context).listWithSuspected().toString();
 	}
 
 	private static ConditionFactory soon() {

@@ -18,7 +18,6 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
@@ -27,6 +26,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.integration.IntegrationLockRegistry;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.OwnTables;
 import org.lockspring.testing.UsesServer;
 
@@ -124,20 +124,20 @@ class AdapterStartTests {
 		});
 		use.in(this.withTables)
 			.withPropertyValues("lock.namespace=server")
-			.run((context) -> assertThat(context.getBean(LockMistakes.class).listWithSuspected()).isEmpty());
+			.run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty());
 	}
 
 	@Test
 	void adaptersThatDoNotUseTheStoresNeedNothing() {
 		this.withoutTables.run((context) -> {
 			assertThat(context).hasSingleBean(ShedLockProvider.class).hasSingleBean(IntegrationLockRegistry.class);
-			assertThat(context.getBean(LockMistakes.class).listWithSuspected()).isEmpty();
+			assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
 		});
 		this.withoutTables.withUserConfiguration(Scheduled.class)
 			.withBean(ShedLockProvider.class,
 					() -> new ShedLockProvider(new LockTemplate(new MemoryLockBackend(), new LockSettings("own")),
 							LockMode.EFFICIENCY))
-			.run((context) -> assertThat(context.getBean(LockMistakes.class).listWithSuspected()).isEmpty());
+			.run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty());
 	}
 
 	private static ConfigurableApplicationContext launch(Class<?>... sources) {
@@ -153,7 +153,7 @@ class AdapterStartTests {
 	}
 
 	private static String reports(ApplicationContext context) {
-		return context.getBean(LockMistakes.class).listWithSuspected().toString();
+		return LockMistakes.of(context).listWithSuspected().toString();
 	}
 
 	enum Use {

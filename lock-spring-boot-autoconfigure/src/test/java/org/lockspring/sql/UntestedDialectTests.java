@@ -18,6 +18,7 @@ import org.lockspring.LockMode;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
@@ -50,8 +51,8 @@ class UntestedDialectTests {
 		given(database.getConnection().getMetaData().getDatabaseProductName()).willReturn(product);
 		try (JdbcLockBackend backend = new JdbcLockBackend(database, LONG, LONG);
 				JdbcFencingGuard guard = new JdbcFencingGuard(database, "redis", LONG, LONG);
-				JdbcTransactionLocks locks = new JdbcTransactionLocks(database, new DefaultListableBeanFactory(),
-						LONG)) {
+				JdbcTransactionLocks locks = new JdbcTransactionLocks(database, new DefaultListableBeanFactory(), LONG,
+						new Reporter())) {
 			for (List<Assumption> report : List.of(backend.assumptions(LockMode.EFFICIENCY), guard.assumptions(),
 					locks.assumptions())) {
 				assertThat(report).filteredOn((each) -> each.evidence().equals("untested on " + product))

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.testing.SqlServers;
@@ -70,7 +71,7 @@ class UntestedSettingsTests {
 		try (Connection job = database.getConnection();
 				Connection reader = database.getConnection();
 				JdbcRunStore store = new JdbcRunStore(new SingleConnectionDataSource(reader, true), LockTables.DEFAULT,
-						new DefaultListableBeanFactory(), Duration.ofSeconds(2), LONG)) {
+						new DefaultListableBeanFactory(), Duration.ofSeconds(2), LONG, new Reporter())) {
 			job.setAutoCommit(false);
 			new JdbcTemplate(new SingleConnectionDataSource(job, true))
 				.update("INSERT INTO lock_run VALUES ('app:{job}', 'p', NULL, '', 'i', 't', 0)");

@@ -22,6 +22,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -57,12 +58,12 @@ class BorrowedClaimTests {
 
 	private final List<FencingGuard> guards = new CopyOnWriteArrayList<>(List.of(new ScriptedGuard()));
 
-	private final TransactionFence fence = new TransactionFence(() -> this.guards, true, () -> false);
+	private final TransactionFence fence = new TransactionFence(() -> this.guards, true, () -> false, new Reporter());
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
 	private final LockTemplate locks = new LockTemplate(new LockBackends(this.store, this.store),
-			LongTtl.settings("app"), List.of(this.fence, new DeferredRelease()));
+			LongTtl.settings("app"), List.of(this.fence, new DeferredRelease(new Reporter())));
 
 	private final TransactionThread first = new TransactionThread("first", this.manager);
 

@@ -16,6 +16,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.transaction.internal.fence.DeferredRelease;
@@ -74,8 +75,9 @@ public final class Client implements AutoCloseable {
 		List<FencingGuard> guards = options.guarded ? List
 			.of(new JdbcFencingGuard(this.pool, "memory", Duration.ofSeconds(20), JdbcFencingGuard.DEFAULT_RETENTION))
 				: List.of();
-		TransactionFence fence = new TransactionFence(() -> guards, options.claimOnAcquire, () -> false);
-		DeferredRelease release = new DeferredRelease();
+		TransactionFence fence = new TransactionFence(() -> guards, options.claimOnAcquire, () -> false,
+				new Reporter());
+		DeferredRelease release = new DeferredRelease(new Reporter());
 		if (options.listener) {
 			this.manager.addListener(fence);
 			this.manager.addListener(release);

@@ -14,6 +14,7 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -74,7 +75,7 @@ class KeptLockRaceTests {
 
 	private final class ReentryBeforeRelease implements LeaseHooks {
 
-		private final DeferredRelease deferred = new DeferredRelease();
+		private final DeferredRelease deferred = new DeferredRelease(new Reporter());
 
 		private final AtomicBoolean reentered = new AtomicBoolean();
 

@@ -19,6 +19,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.transaction.internal.fence.DeferredRelease;
 import org.lockspring.transaction.internal.fence.TransactionFence;
@@ -44,10 +45,11 @@ class KeyInMessagesTests {
 
 	private final List<FencingGuard> guards = new ArrayList<>();
 
-	private final TransactionFence fence = new TransactionFence(() -> this.guards, true, () -> false);
+	private final TransactionFence fence = new TransactionFence(() -> this.guards, true, () -> false, new Reporter());
 
 	private final LockTemplate locks = new LockTemplate(new LockBackends(this.store, this.store),
-			new LockSettings("app"), List.of(this.fence, new DeferredRelease()), Runnable::run, (event) -> {
+			new LockSettings("app"), List.of(this.fence, new DeferredRelease(new Reporter())), Runnable::run,
+			(event) -> {
 				throw new IllegalStateException("A listener that fails");
 			});
 

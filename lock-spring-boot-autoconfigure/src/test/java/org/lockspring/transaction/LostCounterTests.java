@@ -21,6 +21,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Mono;
@@ -42,7 +43,7 @@ class LostCounterTests {
 
 	private LockTemplate locks(LockBackend backend, boolean repairs) {
 		LockBackends backends = new LockBackends(backend, backend);
-		TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, () -> false);
+		TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, () -> false, new Reporter());
 		return new LockTemplate(backends, new LockSettings("app"),
 				repairs ? List.of(fence, new LostCounterRepair(backends)) : List.of(fence));
 	}

@@ -25,6 +25,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.UsesServer;
 import org.lockspring.transaction.internal.fence.DeferredRelease;
@@ -63,7 +64,8 @@ class TokenClaimTests {
 
 	private final RecordingGuard guard = new RecordingGuard();
 
-	private final TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, this.keepsData::get);
+	private final TransactionFence fence = new TransactionFence(() -> List.of(this.guard), true, this.keepsData::get,
+			new Reporter());
 
 	private final JdbcTransactionManager manager = new JdbcTransactionManager(
 			new DriverManagerDataSource("jdbc:h2:mem:"));
@@ -73,7 +75,7 @@ class TokenClaimTests {
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
 	private final LockTemplate locks = new LockTemplate(new LockBackends(this.store, this.store),
-			new LockSettings("app"), List.of(this.fence, new DeferredRelease()));
+			new LockSettings("app"), List.of(this.fence, new DeferredRelease(new Reporter())));
 
 	@BeforeEach
 	void configure() {
@@ -139,7 +141,8 @@ class TokenClaimTests {
 		try (LockLease lease = this.locks.acquireDetached(REQUEST)) {
 			this.events.clear();
 			FencingGuard external = (resource, token) -> this.events.add("external");
-			TransactionFence both = new TransactionFence(() -> List.of(this.guard, external), true, () -> false);
+			TransactionFence both = new TransactionFence(() -> List.of(this.guard, external), true, () -> false,
+					new Reporter());
 			this.transaction.executeWithoutResult((status) -> both.locked(lease));
 			assertThat(this.events).containsExactly("external");
 		}

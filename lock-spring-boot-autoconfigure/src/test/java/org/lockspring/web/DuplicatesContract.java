@@ -20,13 +20,13 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.autoconfigure.LockProblemDetailsAutoConfiguration;
 import org.lockspring.backend.StoredLock;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;

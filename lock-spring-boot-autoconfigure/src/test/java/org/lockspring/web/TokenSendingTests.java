@@ -20,8 +20,8 @@ import org.lockspring.FencingTokenHeader;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import reactor.netty.http.client.HttpClient;
 
 import org.springframework.aop.framework.ProxyFactory;
@@ -179,7 +179,7 @@ class TokenSendingTests {
 	}
 
 	private List<String> mistakes() {
-		return this.context.getBean(LockMistakes.class).list().stream().map(LockAssumptions.Result::statement).toList();
+		return LockMistakes.of(this.context).list().stream().map(LockAssumptions.Result::statement).toList();
 	}
 
 	private boolean sendsToken(Runnable request) {

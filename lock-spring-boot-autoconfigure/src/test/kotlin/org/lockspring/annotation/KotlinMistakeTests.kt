@@ -2,7 +2,7 @@ package org.lockspring.annotation
 
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test
-import org.lockspring.assumption.LockMistakes
+import org.lockspring.testing.LockMistakes
 
 /** Constant keys on Kotlin functions. */
 class KotlinMistakeTests {

@@ -3,7 +3,6 @@ package org.lockspring.assumption.internal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -51,7 +50,7 @@ public enum DurationScale {
 	 * @param text its value, with its placeholders resolved
 	 * @param mistakes receives the report
 	 */
-	public void check(String subject, String text, LockMistakes mistakes) {
+	public void check(String subject, String text, Reporter reporter) {
 		Matcher matcher = NUMBER.matcher(text);
 		if (!matcher.matches() || this == MILLISECONDS) {
 			return;
@@ -61,18 +60,17 @@ public enum DurationScale {
 			// Milliseconds are large and round. 3600 and 86400 are an hour and a day
 			boolean hours = number % 1800 == 0 && number % 1000 != 0;
 			if (number > 0 && (number < this.plausible || hours)) {
-				Reporter.of(mistakes)
-					.report(Risk.DURATION_UNIT, subject,
-							"\"%s\" has no unit, so it means %s milliseconds".formatted(text, number),
-							"Write \"%s%s\", or \"%1$sms\" if milliseconds are intended".formatted(number,
-									hours ? "s" : this.unit));
+				reporter.report(Risk.DURATION_UNIT, subject,
+						"\"%s\" has no unit, so it means %s milliseconds".formatted(text, number),
+						"Write \"%s%s\", or \"%1$sms\" if milliseconds are intended".formatted(number,
+								hours ? "s" : this.unit));
 			}
 		}
 		else if (this != WAIT && this != SECONDS && number >= 1 && number <= 12) {
-			Reporter.of(mistakes)
-				.report(Risk.DURATION_UNIT, subject, "the M of \"%s\" means minutes, not months".formatted(text),
-						"Write %s for months, or \"%sm\" if minutes are intended".formatted((this == PERIOD)
-								? "a cron expression such as \"@monthly\"" : "\"" + 30 * number + "d\"", number));
+			reporter.report(Risk.DURATION_UNIT, subject, "the M of \"%s\" means minutes, not months".formatted(text),
+					"Write %s for months, or \"%sm\" if minutes are intended".formatted(
+							(this == PERIOD) ? "a cron expression such as \"@monthly\"" : "\"" + 30 * number + "d\"",
+							number));
 		}
 	}
 

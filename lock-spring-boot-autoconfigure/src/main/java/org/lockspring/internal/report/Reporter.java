@@ -4,14 +4,12 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.function.Supplier;
+import java.util.function.BiPredicate;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.lockspring.internal.Memo;
 
-import org.springframework.beans.factory.BeanCreationNotAllowedException;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 
 /**
@@ -19,77 +17,46 @@ import org.springframework.beans.factory.BeanFactory;
  * WARN or an exception, and an entry in the endpoint. Events, such as a lost lease, are
  * ordinary log lines instead. Thread-safe.
  */
-public final class Reporter {
+public final class Reporter implements AopInfrastructureBean {
 
-	/** Applications select these messages by the name of the public class. */
+	/** The manual names the logger of the package {@code assumption}. */
 	private static final Log logger = LogFactory.getLog("org.lockspring.assumption.LockMistakes");
 
 	/** Calls must not fill the memory or the log, and one risk must not hide others. */
 	private static final int MAX_PER_RISK = 1000;
 
-	private static final String BEAN = "distributedLockMistakes";
-
 	private final boolean failing;
+
+	private final BiPredicate<Risk, String> intended;
 
 	private final Map<List<Object>, Report> found = new LinkedHashMap<>();
 
 	private final Map<Risk, Integer> counts = new EnumMap<>(Risk.class);
 
-	private volatile Declarations declarations = (risk, name) -> false;
-
-	/** Supplies this reporter, or that of the application which it has joined. */
-	private volatile Supplier<Reporter> target = () -> this;
+	/** This reporter, or that of the application which it has joined. */
+	private volatile Reporter target = this;
 
 	/** Create a reporter that only warns, unless it joins an application. */
 	public Reporter() {
-		this(false);
+		this(false, (risk, name) -> false);
 	}
 
-	public Reporter(boolean failing) {
+	/**
+	 * Create the reporter of an application.
+	 * @param intended tells whether a risk is declared for a {@linkplain Report#names()
+	 * name}
+	 */
+	public Reporter(boolean failing, BiPredicate<Risk, String> intended) {
 		this.failing = failing;
+		this.intended = intended;
 	}
 
-	public static Reporter of(BeanFactory beanFactory) {
-		Reporter reporter = new Reporter();
-		reporter.join(beanFactory);
-		return reporter;
-	}
-
-	public static Reporter of(ReporterView view) {
-		// An application's test may mock the bean
-		return Objects.requireNonNullElseGet(view.reporter, Reporter::new);
-	}
-
-	/** Return the reporter among the participants of a template, or a new one. */
-	public static Reporter among(Supplier<? extends List<?>> participants) {
-		Reporter reporter = new Reporter();
-		reporter.target = Memo.of(() -> participants.get()
-			.stream()
-			.filter(ReporterView.class::isInstance)
-			.map((view) -> of((ReporterView) view))
-			.findFirst()
-			.orElse(reporter));
-		return reporter;
-	}
-
-	/** Pass all reports to an application, whose bean is created at the first one. */
+	/**
+	 * Pass all reports to the application's bean. This is for the types that applications
+	 * create themselves, whose public constructors cannot receive it.
+	 */
 	public void join(BeanFactory beanFactory) {
-		this.target = Memo.of(() -> {
-			try {
-				// A search by type can create beans, for which a client's event loop must
-				// not wait
-				ReporterView view = beanFactory.containsBean(BEAN) ? beanFactory.getBean(BEAN, ReporterView.class)
-						: beanFactory.getBeanProvider(ReporterView.class).getIfAvailable();
-				return (view != null) ? of(view) : this;
-			}
-			catch (BeanCreationNotAllowedException ex) {
-				return this; // a report must not break a lock during the shutdown
-			}
-		});
-	}
-
-	public void accept(Declarations declarations) {
-		this.declarations = declarations;
+		beanFactory.getBeanProvider(Reporter.class).ifAvailable((bean) -> this.target = bean);
 	}
 
 	/** Report a certain mistake, as {@link #report(Report)} does. */
@@ -124,7 +91,7 @@ public final class Reporter {
 		if (isIntended(report.risk(), report.names())) {
 			return;
 		}
-		boolean first = this.target.get().remember(identity, report);
+		boolean first = this.target.remember(identity, report);
 		if (fail) {
 			throw report.failure(report.choices());
 		}
@@ -142,34 +109,33 @@ public final class Reporter {
 	public void reportOnce(Report report, Object which) {
 		List<Object> identity = List.of(report.risk(), which);
 		report(report, false, identity);
-		if (this.target.get().extend(identity, report)) {
+		if (this.target.extend(identity, report)) {
 			logger.info(report.message());
 		}
 	}
 
 	public boolean isFailing() {
-		return this.target.get().failing;
+		return this.target.failing;
 	}
 
 	public boolean isIntended(Risk risk, List<String> names) {
-		Declarations declared = this.target.get().declarations;
-		return names.stream().anyMatch((name) -> declared.cover(risk, name));
+		return names.stream().anyMatch((name) -> this.target.intended.test(risk, name));
 	}
 
 	/** Return whether a report would have an effect, and so is worth a query. */
 	public boolean wants(Report report) {
 		return !isIntended(report.risk(), report.names())
-				&& ((report.certain() && isFailing()) || !this.target.get().knows(report));
+				&& ((report.certain() && isFailing()) || !this.target.knows(report));
 	}
 
 	/** Forget a report that no longer applies, so that it is logged if it returns. */
 	public void withdraw(Report report) {
-		this.target.get().forget(report);
+		this.target.forget(report);
 	}
 
 	/** Return the reports, in the order in which they were found. */
 	public List<Report> reports() {
-		Reporter owner = this.target.get();
+		Reporter owner = this.target;
 		synchronized (owner) {
 			return List.copyOf(owner.found.values());
 		}

@@ -36,7 +36,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 
 	private final Consumer<ConfigurableTransactionManager> fence;
 
-	private final Reporter reporter = new Reporter();
+	private final Reporter reporter;
 
 	private BiConsumer<LockLease, Connection> reads = (lease, connection) -> {
 	};
@@ -46,15 +46,15 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	 * @param target the guarded data source
 	 * @param fence fences the transactions of a manager
 	 */
-	public FencedDataSource(DataSource target, Consumer<ConfigurableTransactionManager> fence) {
+	public FencedDataSource(DataSource target, Consumer<ConfigurableTransactionManager> fence, Reporter reporter) {
 		super(target);
+		this.reporter = reporter;
 		this.fence = fence;
 	}
 
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
-		this.reporter.join(beanFactory);
-		this.reads = new ReplicaReads(beanFactory)::check;
+		this.reads = new ReplicaReads(beanFactory, this.reporter)::check;
 	}
 
 	@Override

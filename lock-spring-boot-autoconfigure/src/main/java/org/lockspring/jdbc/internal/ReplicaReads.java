@@ -48,8 +48,8 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 	private final ReplicaServers servers;
 
-	public ReplicaReads(BeanFactory beanFactory) {
-		this.reporter = Reporter.of(beanFactory);
+	public ReplicaReads(BeanFactory beanFactory, Reporter reporter) {
+		this.reporter = reporter;
 		this.servers = new ReplicaServers(Memo.of(() -> beanFactory.getBean(LockTables.class)));
 	}
 

@@ -7,7 +7,6 @@ import java.util.stream.Stream;
 
 import jakarta.persistence.Entity;
 import jakarta.persistence.Version;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -33,20 +32,19 @@ public final class DetachedEntityCheck {
 	 * @param parameters the types of its parameters
 	 * @param mistakes receives the report
 	 */
-	public static void check(String method, List<ResolvableType> parameters, LockMistakes mistakes) {
+	public static void check(String method, List<ResolvableType> parameters, Reporter reporter) {
 		parameters.stream()
 			.flatMap((type) -> Stream.of(type, type.getComponentType(), type.as(Iterable.class).getGeneric()))
 			.map((type) -> type.resolve(Object.class))
 			.filter((type) -> type.isAnnotationPresent(Entity.class) && !hasVersion(type))
 			.findFirst()
-			.ifPresent((entity) -> Reporter.of(mistakes)
-				.suspect(Risk.ENTITY_PARAMETER, method,
-						("it is locked and receives the entity %s. If that was read before the lock was acquired, and is "
-								+ "detached (in @Async methods and jobs, or with spring.jpa.open-in-view=false), saving it "
-								+ "overwrites what other callers have changed under the lock")
-							.formatted(entity.getSimpleName()),
-						"Pass the id and read the entity inside the method, or add an attribute with @Version to "
-								+ entity.getSimpleName()));
+			.ifPresent((entity) -> reporter.suspect(Risk.ENTITY_PARAMETER, method,
+					("it is locked and receives the entity %s. If that was read before the lock was acquired, and is "
+							+ "detached (in @Async methods and jobs, or with spring.jpa.open-in-view=false), saving it "
+							+ "overwrites what other callers have changed under the lock")
+						.formatted(entity.getSimpleName()),
+					"Pass the id and read the entity inside the method, or add an attribute with @Version to "
+							+ entity.getSimpleName()));
 	}
 
 	private static boolean hasVersion(Class<?> entity) {

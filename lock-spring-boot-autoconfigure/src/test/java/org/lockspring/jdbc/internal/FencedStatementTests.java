@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.ProxyFactory;
@@ -51,7 +52,7 @@ class FencedStatementTests {
 	}
 
 	private DataSource fence(DataSource target) {
-		return new FencedDataSource(target, (manager) -> this.fenced.incrementAndGet());
+		return new FencedDataSource(target, (manager) -> this.fenced.incrementAndGet(), new Reporter());
 	}
 
 	/** Wrap connections and statements, as a tracing library does. */

@@ -29,11 +29,11 @@ import org.hibernate.annotations.SQLRestriction;
 import org.hibernate.annotations.SQLSelect;
 import org.hibernate.cfg.AvailableSettings;
 import org.hibernate.resource.jdbc.spi.StatementInspector;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;

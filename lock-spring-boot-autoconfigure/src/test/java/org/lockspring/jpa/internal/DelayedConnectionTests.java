@@ -8,10 +8,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 

@@ -13,12 +13,12 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.RejectDuplicates;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
 

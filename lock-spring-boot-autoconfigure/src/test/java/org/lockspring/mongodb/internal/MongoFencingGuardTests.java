@@ -17,6 +17,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.GuardedResourceContract;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.testing.MongoServer;
 import org.lockspring.testing.UsesServer;
 
@@ -52,7 +53,7 @@ class MongoFencingGuardTests extends GuardedResourceContract {
 	private final TransactionTemplate transactions = new TransactionTemplate(
 			new MongoTransactionManager(this.database));
 
-	private final MongoFencingGuard guard = new MongoFencingGuard(this.database, LONG, LONG);
+	private final MongoFencingGuard guard = new MongoFencingGuard(this.database, LONG, LONG, new Reporter());
 
 	private final MongoCollection<Document> fences = this.database.getMongoDatabase().getCollection("lock_fence");
 
@@ -110,7 +111,8 @@ class MongoFencingGuardTests extends GuardedResourceContract {
 		this.transactions.executeWithoutResult((status) -> {
 			this.guard.claimInTransaction(NAME, OLDER, false);
 			elsewhere(() -> {
-				MongoFencingGuard started = new MongoFencingGuard(this.database, Duration.ofSeconds(1), LONG);
+				MongoFencingGuard started = new MongoFencingGuard(this.database, Duration.ofSeconds(1), LONG,
+						new Reporter());
 				started.claim("app:{other}", NEWER);
 				assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> started.claim(NAME, NEWER))
 					.withMessageContainingAll(NAME, "transactionLifetimeLimitSeconds")
@@ -137,7 +139,7 @@ class MongoFencingGuardTests extends GuardedResourceContract {
 
 	@Test
 	void eachDocumentExpiresAfterTheLongestRetentionOfThoseWhoClaimedIt() {
-		MongoFencingGuard forgetful = new MongoFencingGuard(this.database, LONG, Duration.ofSeconds(1));
+		MongoFencingGuard forgetful = new MongoFencingGuard(this.database, LONG, Duration.ofSeconds(1), new Reporter());
 		claim("other:{k}", OLDER);
 		claim("shared:{k}", OLDER);
 		forgetful.claim("shared:{k}", NEWER);
@@ -165,10 +167,10 @@ class MongoFencingGuardTests extends GuardedResourceContract {
 	@Test
 	void settingsAreChecked() {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
-			.isThrownBy(() -> new MongoFencingGuard(this.database, Duration.ZERO, LONG))
+			.isThrownBy(() -> new MongoFencingGuard(this.database, Duration.ZERO, LONG, new Reporter()))
 			.withMessageContaining("lock.fencing.claim-timeout");
 		assertThatExceptionOfType(InvalidLockDefinitionException.class)
-			.isThrownBy(() -> new MongoFencingGuard(this.database, LONG, Duration.ofMillis(999)))
+			.isThrownBy(() -> new MongoFencingGuard(this.database, LONG, Duration.ofMillis(999), new Reporter()))
 			.withMessageContaining("lock.fencing.mongodb.retention");
 	}
 

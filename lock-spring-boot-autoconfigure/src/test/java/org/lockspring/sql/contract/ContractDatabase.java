@@ -10,6 +10,7 @@ import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
@@ -98,11 +99,11 @@ final class ContractDatabase implements SqlSession {
 
 	JdbcTransactionLocks transactionLocks() {
 		return open(new JdbcTransactionLocks(this.dataSource, this.tables, UnaryOperator.identity(), this.beans,
-				RETENTION));
+				RETENTION, new Reporter()));
 	}
 
 	JdbcRunStore runs() {
-		return open(new JdbcRunStore(this.dataSource, this.tables, this.beans, TIMEOUT, RETENTION));
+		return open(new JdbcRunStore(this.dataSource, this.tables, this.beans, TIMEOUT, RETENTION, new Reporter()));
 	}
 
 	private synchronized <T extends AutoCloseable> T open(T object) {

@@ -3,6 +3,7 @@ package org.lockspring.transaction.internal;
 import java.util.List;
 
 import org.junit.jupiter.api.Test;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.messaging.internal.Delivery;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.transaction.internal.fence.TransactionFence;
@@ -26,7 +27,7 @@ class TransactionStateTests {
 
 	@Test
 	void nothingStaysOnTheThreadAfterItsTransactions() {
-		new TransactionFence(List::of, true, () -> false).register(this.manager);
+		new TransactionFence(List::of, true, () -> false, new Reporter()).register(this.manager);
 		this.transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		this.transaction.executeWithoutResult((outer) -> {
 			this.transaction.executeWithoutResult((inner) -> inner.setRollbackOnly());
@@ -46,7 +47,7 @@ class TransactionStateTests {
 
 	@Test
 	void watcherOutlastsTransactionsUntilItIsRemoved() {
-		new TransactionFence(List::of, true, () -> false).register(this.manager);
+		new TransactionFence(List::of, true, () -> false, new Reporter()).register(this.manager);
 		TransactionWatcher watcher = mock(TransactionWatcher.class);
 		TransactionState.current().setWatcher(watcher);
 		try {

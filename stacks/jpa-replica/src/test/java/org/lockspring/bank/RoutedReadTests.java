@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.testing.CurrentPostgresServer;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.SqlServers;
 import org.lockspring.testing.UsesServer;
 
@@ -63,7 +63,7 @@ class RoutedReadTests {
 				BooleanSupplier read = autoCommit ? payments::readsReplica : payments::readsReplicaInTransaction;
 				assertThat(on("replica", read)).isTrue();
 				assertThat(payments.locked(() -> on("primary", read))).isFalse();
-				assertThat(context.getBean(LockMistakes.class).listWithSuspected()).isEmpty();
+				assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
 
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
 					.isThrownBy(() -> payments.locked(() -> on("replica", read)))

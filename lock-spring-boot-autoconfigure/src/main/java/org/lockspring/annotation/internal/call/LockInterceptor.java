@@ -19,6 +19,7 @@ import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.core.ReactiveSenderLocks;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.internal.Memo;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.leader.LeaderElection;
 
 import org.springframework.aop.ProxyMethodInvocation;
@@ -54,9 +55,9 @@ public final class LockInterceptor implements MethodInterceptor {
 
 	/** Create an interceptor, which obtains its templates at the first call. */
 	public LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards,
-			CallSource source) {
-		this.methods = new LockedMethods(beanFactory, mode, guards);
-		this.beans = new LockBeans(beanFactory, source);
+			CallSource source, Reporter reporter) {
+		this.methods = new LockedMethods(beanFactory, mode, guards, reporter);
+		this.beans = new LockBeans(beanFactory, source, reporter);
 		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
 		this.suspension = new CallerSuspension(beanFactory, mode);
 		this.paths = (method) -> CallPath.DIRECT;

@@ -10,7 +10,6 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.internal.DurationScale;
 import org.lockspring.internal.report.Reporter;
 
@@ -30,10 +29,10 @@ public final class LockAttributes {
 
 	private final Reporter reporter;
 
-	public LockAttributes(ConfigurableBeanFactory beanFactory) {
+	public LockAttributes(ConfigurableBeanFactory beanFactory, Reporter reporter) {
+		this.reporter = reporter;
 		this.beanFactory = beanFactory;
 		this.placeholders = new Placeholders(beanFactory);
-		this.reporter = Reporter.of(beanFactory);
 	}
 
 	public LockKeyExpression key(String declared, MergedAnnotation<DistributedLock> declaration, Method declaring,
@@ -68,7 +67,7 @@ public final class LockAttributes {
 		try {
 			LockRequest changed = change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
 			DurationScale scale = subject.endsWith(" waitTime") ? DurationScale.WAIT : DurationScale.LEASE;
-			scale.check(subject, text, LockMistakes.of(this.beanFactory));
+			scale.check(subject, text, this.reporter);
 			return changed;
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {

@@ -39,12 +39,13 @@ public final class LockedMethods {
 
 	private final AdviceMode mode;
 
-	public LockedMethods(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards) {
+	public LockedMethods(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards,
+			Reporter reporter) {
+		this.reporter = reporter;
 		this.mode = mode;
 		this.beanFactory = beanFactory;
-		this.attributes = new LockAttributes(beanFactory);
+		this.attributes = new LockAttributes(beanFactory, reporter);
 		this.guards = guards;
-		this.reporter = Reporter.of(beanFactory);
 	}
 
 	/**

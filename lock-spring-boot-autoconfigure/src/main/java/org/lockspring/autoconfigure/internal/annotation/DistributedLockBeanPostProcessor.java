@@ -66,13 +66,16 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	@SuppressWarnings("NullAway.Init") // created with the bean factory
 	private LockInterceptor interceptor;
 
+	private final Reporter reporter;
+
 	/**
 	 * Create a post-processor. It obtains the beans that acquire the locks from the bean
 	 * factory at the first locked call.
 	 * @param mode {@code PROXY} to create proxies, or {@code ASPECTJ} to create none and
 	 * connect {@link DistributedLockAspect} to the application context
 	 */
-	public DistributedLockBeanPostProcessor(AdviceMode mode) {
+	public DistributedLockBeanPostProcessor(AdviceMode mode, Reporter reporter) {
+		this.reporter = reporter;
 		this.mode = mode;
 		setBeforeExistingAdvisors(true);
 		setOrder(DEFAULT_ORDER);
@@ -83,8 +86,8 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		super.setBeanFactory(beanFactory);
 		followProxySettings(beanFactory);
 		ConfigurableBeanFactory beans = (ConfigurableBeanFactory) beanFactory;
-		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans),
-				new ListenerCalls(Reporter.of(beans)));
+		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans, this.reporter),
+				new ListenerCalls(this.reporter), this.reporter);
 		if (this.mode == AdviceMode.ASPECTJ) {
 			Weaving.connect(this.interceptor);
 			return;

@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure.internal.annotation;
 
 import jakarta.jms.Session;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.messaging.internal.ListenerGuards;
 import org.lockspring.messaging.internal.jms.GuardedJmsListener;
 
@@ -13,8 +14,8 @@ import org.springframework.jms.listener.AbstractMessageListenerContainer;
 @ConditionalOnClass({ JmsListenerEndpointRegistry.class, Session.class })
 public final class JmsProtection extends ListenerProtection {
 
-	public JmsProtection(ListableBeanFactory beans) {
-		super(beans);
+	public JmsProtection(ListableBeanFactory beans, Reporter reporter) {
+		super(beans, reporter);
 	}
 
 	@Override

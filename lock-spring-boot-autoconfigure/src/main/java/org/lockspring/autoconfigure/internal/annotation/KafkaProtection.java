@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure.internal.annotation;
 
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.messaging.internal.ListenerGuards;
 import org.lockspring.messaging.internal.kafka.KafkaContainers;
 import org.lockspring.messaging.internal.kafka.LateCommitCheck;
@@ -14,8 +15,8 @@ import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 @ConditionalOnClass(KafkaListenerEndpointRegistry.class)
 public final class KafkaProtection extends ListenerProtection {
 
-	public KafkaProtection(ListableBeanFactory beans) {
-		super(beans);
+	public KafkaProtection(ListableBeanFactory beans, Reporter reporter) {
+		super(beans, reporter);
 	}
 
 	@Override

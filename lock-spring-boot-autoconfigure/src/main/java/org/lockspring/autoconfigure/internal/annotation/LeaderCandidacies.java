@@ -29,7 +29,7 @@ import org.springframework.util.ClassUtils;
  * @param excluded the elections that it stays out of
  */
 public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boolean always, boolean never,
-		List<String> excluded) {
+		List<String> excluded, Reporter reporter) {
 
 	private static final Log logger = LogFactory.getLog(LeaderElection.class);
 
@@ -64,13 +64,11 @@ public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boo
 	}
 
 	private void reportNeglected(String name, Method method) {
-		Reporter.of(this.beanFactory)
-			.report(Risk.LEADER_WITHOUT_SCHEDULING, describe(method),
-					("this instance has no scheduling, but takes part in the election of '%s' "
-							+ "because of other work. While it leads, no instance runs the method")
-						.formatted(name),
-					"Add @EnableScheduling, give the method an election of its own, or set lock.leader.excluded="
-							+ name);
+		this.reporter.report(Risk.LEADER_WITHOUT_SCHEDULING, describe(method),
+				("this instance has no scheduling, but takes part in the election of '%s' "
+						+ "because of other work. While it leads, no instance runs the method")
+					.formatted(name),
+				"Add @EnableScheduling, give the method an election of its own, or set lock.leader.excluded=" + name);
 	}
 
 	private boolean isDisabled(Method method) {

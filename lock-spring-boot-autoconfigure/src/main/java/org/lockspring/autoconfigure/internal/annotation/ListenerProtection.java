@@ -24,7 +24,10 @@ public abstract class ListenerProtection implements SmartLifecycle, AopInfrastru
 
 	private volatile boolean applied;
 
-	protected ListenerProtection(ListableBeanFactory beans) {
+	private final Reporter reporter;
+
+	protected ListenerProtection(ListableBeanFactory beans, Reporter reporter) {
+		this.reporter = reporter;
 		this.beans = beans;
 	}
 
@@ -39,7 +42,7 @@ public abstract class ListenerProtection implements SmartLifecycle, AopInfrastru
 	public final void start() {
 		Supplier<HeldLocks> locks = SingletonSupplier
 			.of(() -> new HeldLocks(this.beans.getBean(LockBackends.class), this.beans.getBean(LockSettings.class)));
-		protect(new ListenerGuards(Reporter.of(this.beans), (key) -> locks.get().find(key).isPresent()));
+		protect(new ListenerGuards(this.reporter, (key) -> locks.get().find(key).isPresent()));
 		this.applied = true;
 	}
 

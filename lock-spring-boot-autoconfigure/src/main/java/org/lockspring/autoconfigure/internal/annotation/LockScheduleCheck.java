@@ -39,7 +39,7 @@ public final class LockScheduleCheck {
 	}
 
 	/** Report the methods if they can occupy the whole scheduler. */
-	public static void check(ListableBeanFactory beanFactory, Stream<LockedMethod> methods) {
+	public static void check(ListableBeanFactory beanFactory, Stream<LockedMethod> methods, Reporter reporter) {
 		List<LockedMethod> waiting = methods.filter(LockScheduleCheck::waitsOnScheduler).toList();
 		if (waiting.isEmpty() || beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false,
 				false).length == 0) {
@@ -52,15 +52,14 @@ public final class LockScheduleCheck {
 			waiting = waiting.stream().filter((method) -> shared && hasFixedDelay(method)).toList();
 		}
 		if (!waiting.isEmpty() && waiting.size() >= threads(scheduler)) {
-			Reporter.of(beanFactory)
-				.report(new Report(Risk.BLOCKED_SCHEDULER, false,
-						waiting.stream()
-							.map((method) -> method + " for " + waitTime(method))
-							.collect(Collectors.joining(", ")),
-						"these scheduled methods may wait for their locks and occupy all threads of the scheduler, so "
-								+ "other scheduled methods cannot run meanwhile",
-						"Set waitTime = \"0s\" with onBusy = OnBusy.SKIP, or raise spring.task.scheduling.pool.size, or use "
-								+ "virtual threads (spring.threads.virtual.enabled=true) with a fixed rate or a cron expression"));
+			reporter.report(new Report(Risk.BLOCKED_SCHEDULER, false,
+					waiting.stream()
+						.map((method) -> method + " for " + waitTime(method))
+						.collect(Collectors.joining(", ")),
+					"these scheduled methods may wait for their locks and occupy all threads of the scheduler, so "
+							+ "other scheduled methods cannot run meanwhile",
+					"Set waitTime = \"0s\" with onBusy = OnBusy.SKIP, or raise spring.task.scheduling.pool.size, or use "
+							+ "virtual threads (spring.threads.virtual.enabled=true) with a fixed rate or a cron expression"));
 		}
 	}
 

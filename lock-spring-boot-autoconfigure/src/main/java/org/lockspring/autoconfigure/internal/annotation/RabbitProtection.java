@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure.internal.annotation;
 
 import com.rabbitmq.client.Channel;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.messaging.internal.ListenerGuards;
 import org.lockspring.messaging.internal.rabbit.RabbitAdvice;
 
@@ -13,8 +14,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 @ConditionalOnClass({ RabbitListenerEndpointRegistry.class, Channel.class })
 public final class RabbitProtection extends ListenerProtection {
 
-	public RabbitProtection(ListableBeanFactory beans) {
-		super(beans);
+	public RabbitProtection(ListableBeanFactory beans, Reporter reporter) {
+		super(beans, reporter);
 	}
 
 	@Override

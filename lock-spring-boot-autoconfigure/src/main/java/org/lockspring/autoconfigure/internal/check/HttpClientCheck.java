@@ -19,8 +19,8 @@ import org.springframework.util.ClassUtils;
  * Reports that the hosts get no tokens. It looks at what Spring Boot gives to the
  * clients, so it does not depend on how a version of Spring Boot builds that.
  */
-public record HttpClientCheck(ListableBeanFactory beans,
-		List<String> hosts) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
+		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	public static final String HOSTS = "lock.fencing.http.hosts";
 
@@ -30,7 +30,7 @@ public record HttpClientCheck(ListableBeanFactory beans,
 
 	@Override
 	public void afterSingletonsInstantiated() {
-		if (this.hosts.isEmpty() || Reporter.of(this.beans).isIntended(Risk.TOKENS_NOT_SENT, List.of(HOSTS))) {
+		if (this.hosts.isEmpty() || this.reporter.isIntended(Risk.TOKENS_NOT_SENT, List.of(HOSTS))) {
 			return;
 		}
 		boolean blocking = hasBean(REQUEST_FACTORIES);
@@ -59,7 +59,7 @@ public record HttpClientCheck(ListableBeanFactory beans,
 	}
 
 	private void report(String problem, String remedy) {
-		Reporter.of(this.beans).report(Risk.TOKENS_NOT_SENT, HOSTS, problem, remedy);
+		this.reporter.report(Risk.TOKENS_NOT_SENT, HOSTS, problem, remedy);
 	}
 
 	private static final class Blocking {

@@ -18,8 +18,8 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
  *
  * @param named whether {@code lock.namespace} is set
  */
-public record MigrationNamespaceCheck(ListableBeanFactory beanFactory, String namespace,
-		boolean named) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record MigrationNamespaceCheck(ListableBeanFactory beanFactory, String namespace, boolean named,
+		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	@Override
 	public void afterSingletonsInstantiated() {
@@ -34,13 +34,12 @@ public record MigrationNamespaceCheck(ListableBeanFactory beanFactory, String na
 			users.add("lock.redisson.names");
 		}
 		if (!users.isEmpty()) {
-			Reporter.of(this.beanFactory)
-				.suspect(Risk.DEFAULT_NAMESPACE, "lock.namespace",
-						("it is not set, so the locks of %s are in the namespace %s. Applications with another name that "
-								+ "have shared these locks in the former library do not share the new ones")
-							.formatted(String.join(" and ", users), LockRequest.describe(this.namespace)),
-						"Set it to one value in all applications that share these locks. If this is the only one, set lock.namespace="
-								+ this.namespace);
+			this.reporter.suspect(Risk.DEFAULT_NAMESPACE, "lock.namespace",
+					("it is not set, so the locks of %s are in the namespace %s. Applications with another name that "
+							+ "have shared these locks in the former library do not share the new ones")
+						.formatted(String.join(" and ", users), LockRequest.describe(this.namespace)),
+					"Set it to one value in all applications that share these locks. If this is the only one, set lock.namespace="
+							+ this.namespace);
 		}
 	}
 

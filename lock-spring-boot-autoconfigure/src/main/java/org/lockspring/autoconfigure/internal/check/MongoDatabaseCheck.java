@@ -25,8 +25,8 @@ import org.springframework.data.mongodb.core.MongoTemplate;
  *
  * @param named whether a property of Spring Boot names a database
  */
-public record MongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory,
-		boolean named) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record MongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory, boolean named,
+		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(MongoDatabaseCheck.class);
 
@@ -77,14 +77,13 @@ public record MongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory,
 	}
 
 	private void report(String database, String reason) {
-		Reporter.of(this.beanFactory)
-			.report(new Report(Risk.FOREIGN_DATABASE, false, "The backend 'mongodb'",
-					("its locks are in the database '%s', although %s. Every deployment on this cluster may have its "
-							+ "locks there, so staging can block production")
-						.formatted(database, reason),
-					"Declare a MongoDatabaseFactory bean for your own database. Stop all instances for that change, because "
-							+ "locks in two databases do not exclude each other")
-				.named(database));
+		this.reporter.report(new Report(Risk.FOREIGN_DATABASE, false, "The backend 'mongodb'",
+				("its locks are in the database '%s', although %s. Every deployment on this cluster may have its "
+						+ "locks there, so staging can block production")
+					.formatted(database, reason),
+				"Declare a MongoDatabaseFactory bean for your own database. Stop all instances for that change, because "
+						+ "locks in two databases do not exclude each other")
+			.named(database));
 	}
 
 }

@@ -2,7 +2,6 @@ package org.lockspring.autoconfigure.internal.check;
 
 import java.util.List;
 
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -18,13 +17,13 @@ import org.springframework.core.env.ConfigurableEnvironment;
  */
 public record PropertyCheck(ConfigurableEnvironment environment, ConfigurableListableBeanFactory beanFactory,
 		boolean enabled, String namespace,
-		LockMistakes mistakes) implements SmartInitializingSingleton, AopInfrastructureBean {
+		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	@Override
 	public void afterSingletonsInstantiated() {
 		List<KnownProperty> known = KnownProperty.all();
-		new PropertyNameCheck(known, this.environment, this.beanFactory).check(Reporter.of(this.mistakes));
-		PropertyValueCheck values = new PropertyValueCheck(Binder.get(this.environment), this.mistakes);
+		new PropertyNameCheck(known, this.environment, this.beanFactory).check(this.reporter);
+		PropertyValueCheck values = new PropertyValueCheck(Binder.get(this.environment), this.reporter);
 		values.checkDurations(known);
 		// A developer's machine lacks the variables of a deployment, and has no store
 		if (this.enabled) {

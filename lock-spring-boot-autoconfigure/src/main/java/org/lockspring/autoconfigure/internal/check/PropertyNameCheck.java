@@ -37,7 +37,7 @@ final class PropertyNameCheck {
 		// The metadata has one map for all ids, which would accept a misspelled one
 		this.known = Stream
 			.concat(known.stream().filter((each) -> !each.name().toString().equals("lock.intended")),
-					Risk.declarable()
+					List.of(Risk.values())
 						.stream()
 						.map((risk) -> new KnownProperty(ConfigurationPropertyName.of(risk.property()),
 								"java.util.List<java.lang.String>", "")))

@@ -7,7 +7,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockMistakes;
 import org.lockspring.assumption.internal.DurationScale;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -17,7 +16,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.util.StringUtils;
 
 /** Reports values that the binder accepts, but reads differently than their author. */
-record PropertyValueCheck(Binder binder, LockMistakes mistakes) {
+record PropertyValueCheck(Binder binder, Reporter reporter) {
 
 	private static final String NAMESPACE = "lock.namespace";
 
@@ -44,7 +43,7 @@ record PropertyValueCheck(Binder binder, LockMistakes mistakes) {
 		String usual = property.defaultValue();
 		DurationScale scale = usual.endsWith("ms") ? DurationScale.MILLISECONDS : usual.endsWith("d")
 				? DurationScale.DAYS : usual.matches("\\ds") ? DurationScale.WAIT : DurationScale.SECONDS;
-		scale.check(property.name().toString(), value, this.mistakes);
+		scale.check(property.name().toString(), value, this.reporter);
 	}
 
 	/** Check the texts that decide where the locks are. */
@@ -108,7 +107,7 @@ record PropertyValueCheck(Binder binder, LockMistakes mistakes) {
 	}
 
 	private void report(String name, String problem, String remedy) {
-		Reporter.of(this.mistakes).report(Risk.SUSPECT_VALUE, name, problem, remedy);
+		this.reporter.report(Risk.SUSPECT_VALUE, name, problem, remedy);
 	}
 
 	private Optional<String> text(String name) {

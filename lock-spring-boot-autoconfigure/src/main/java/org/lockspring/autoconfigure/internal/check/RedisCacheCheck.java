@@ -52,7 +52,10 @@ public final class RedisCacheCheck
 	/** A Redis that is down must not delay the start. */
 	private final LibraryThreads background = LibraryThreads.atMost(1, "lock-cache-check");
 
-	public RedisCacheCheck(ConfigurableListableBeanFactory beans) {
+	private final Reporter reporter;
+
+	public RedisCacheCheck(ConfigurableListableBeanFactory beans, Reporter reporter) {
+		this.reporter = reporter;
 		this.beans = beans;
 	}
 
@@ -86,7 +89,6 @@ public final class RedisCacheCheck
 	private void check(CachedMethod cached, CacheAspectSupport advice) {
 		String method = ClassUtils.getShortName(cached.type()) + "#" + cached.method().getName();
 		try {
-			Reporter reporter = Reporter.of(this.beans);
 			CacheManager manager = manager(cached.operation(), advice);
 			for (String name : cached.operation().getCacheNames()) {
 				Report report = new Report(Risk.CACHED_AFTER_RELEASE, false, method,
@@ -95,8 +97,8 @@ public final class RedisCacheCheck
 							.formatted(name),
 						"Give the RedisCacheManager a writer from RedisCacheWriter.create(connectionFactory, "
 								+ "(writer) -> writer.immediateWrites())");
-				if (manager != null && reporter.wants(report) && returnsBeforeWriting(manager.getCache(name))) {
-					reporter.report(report);
+				if (manager != null && this.reporter.wants(report) && returnsBeforeWriting(manager.getCache(name))) {
+					this.reporter.report(report);
 				}
 			}
 		}

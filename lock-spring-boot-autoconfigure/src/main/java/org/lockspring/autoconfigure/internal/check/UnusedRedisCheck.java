@@ -21,8 +21,8 @@ import org.springframework.util.ClassUtils;
  *
  * @param named whether a property names the backend of either mode
  */
-public record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
-		boolean named) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory, boolean named,
+		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
 
 	private static final String FACTORY = "org.springframework.data.redis.connection.RedisConnectionFactory";
 
@@ -73,13 +73,11 @@ public record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory,
 	private void report(String reason, String remedy) {
 		String efficiency = "lock.efficiency.backend";
 		String correctness = "lock.correctness.backend";
-		Reporter.of(this.beanFactory)
-			.suspect(Risk.UNUSED_REDIS, efficiency + " and " + correctness,
-					"no backend is named, and the locks are in the database ('jdbc') and not in Redis, because "
-							+ reason,
-					("To use Redis, %s; stop all instances for that change, because the two stores do not exclude each "
-							+ "other. To keep the database, set %s=jdbc and %s=jdbc")
-						.formatted(remedy, efficiency, correctness));
+		this.reporter.suspect(Risk.UNUSED_REDIS, efficiency + " and " + correctness,
+				"no backend is named, and the locks are in the database ('jdbc') and not in Redis, because " + reason,
+				("To use Redis, %s; stop all instances for that change, because the two stores do not exclude each "
+						+ "other. To keep the database, set %s=jdbc and %s=jdbc")
+					.formatted(remedy, efficiency, correctness));
 	}
 
 }

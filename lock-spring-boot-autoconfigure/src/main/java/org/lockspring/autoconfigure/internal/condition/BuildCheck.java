@@ -42,7 +42,7 @@ final class BuildCheck implements BeanFactoryInitializer<ListableBeanFactory>, A
 		for (Built built : this.inputs) {
 			String now = current(built);
 			if (!isSame(built, now, beanFactory)) {
-				report(built, now, Reporter.of(beanFactory));
+				report(built, now, beanFactory.getBean(Reporter.class));
 			}
 		}
 	}

@@ -5,6 +5,7 @@ import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.FencedDataSource;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 
@@ -24,8 +25,8 @@ import org.springframework.util.function.SingletonSupplier;
 /** Wraps the guarded data source, so that its auto-commit statements are fenced. */
 @ConditionalOnClass(JdbcTemplate.class)
 @EnableConfigurationProperties(AutoCommitFencing.Settings.class)
-public record AutoCommitFencing(ConfigurableListableBeanFactory beanFactory,
-		Environment environment) implements BeanPostProcessor, AopInfrastructureBean {
+public record AutoCommitFencing(ConfigurableListableBeanFactory beanFactory, Environment environment,
+		Reporter reporter) implements BeanPostProcessor, AopInfrastructureBean {
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
@@ -34,7 +35,8 @@ public record AutoCommitFencing(ConfigurableListableBeanFactory beanFactory,
 				&& isGuarded(beanName)) {
 			SingletonSupplier<TransactionFence> fence = SingletonSupplier
 				.of(() -> this.beanFactory.getBean(TransactionFence.class));
-			FencedDataSource fenced = new FencedDataSource(dataSource, (manager) -> fence.obtain().register(manager));
+			FencedDataSource fenced = new FencedDataSource(dataSource, (manager) -> fence.obtain().register(manager),
+					this.reporter);
 			fenced.setBeanFactory(this.beanFactory);
 			return fenced;
 		}

@@ -57,12 +57,12 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
 			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables,
-			ObjectProvider<CallerContext> contexts, DerivedPools copies, BeanFactory beanFactory) {
+			ObjectProvider<CallerContext> contexts, DerivedPools copies, BeanFactory beanFactory, Reporter reporter) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
 		LockPools derived = new LockPools(copies,
 				new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()), jdbc.timeout(), contexts,
-				Reporter.of(beanFactory), properties.efficiency().backend() == LockBackendType.JDBC
+				reporter, properties.efficiency().backend() == LockBackendType.JDBC
 						|| properties.correctness().backend() == LockBackendType.JDBC);
 		return (marked != null)
 				? new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout())

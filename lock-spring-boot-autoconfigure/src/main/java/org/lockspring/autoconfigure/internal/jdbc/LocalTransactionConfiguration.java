@@ -11,6 +11,7 @@ import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.autoconfigure.internal.condition.OnGuardedDataSource;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.internal.hook.LocalTransactions;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -33,9 +34,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 public class LocalTransactionConfiguration implements AopInfrastructureBean {
 
 	@Bean
-	WithoutRows distributedLockLocalTransactions(LockProperties properties, BeanFactory beanFactory) {
+	WithoutRows distributedLockLocalTransactions(LockProperties properties, BeanFactory beanFactory,
+			Reporter reporter) {
 		return new WithoutRows(new JdbcTransactionLocks(properties.fencing().jdbc().resolve(beanFactory), beanFactory,
-				properties.jdbc().retention()));
+				properties.jdbc().retention(), reporter));
 	}
 
 	/** Locks no row, and therefore needs no table. */

@@ -6,6 +6,7 @@ import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.OnGuardedDataSource;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.internal.OnceRuns;
@@ -44,9 +45,10 @@ public class LockRunConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnMissingBean(RunStore.class)
 	@DependsOnDatabaseInitialization
-	JdbcRunStore distributedLockRunStore(LockProperties properties, LockTables tables, BeanFactory beanFactory) {
+	JdbcRunStore distributedLockRunStore(LockProperties properties, LockTables tables, BeanFactory beanFactory,
+			Reporter reporter) {
 		return new JdbcRunStore(properties.fencing().jdbc().resolve(beanFactory), tables, beanFactory,
-				properties.fencing().claimTimeout(), properties.once().retention());
+				properties.fencing().claimTimeout(), properties.once().retention(), reporter);
 	}
 
 	@Bean

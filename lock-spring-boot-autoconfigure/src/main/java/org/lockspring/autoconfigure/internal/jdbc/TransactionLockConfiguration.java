@@ -15,6 +15,7 @@ import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
 import org.lockspring.sql.LockTables;
 
@@ -49,9 +50,10 @@ public class TransactionLockConfiguration implements AopInfrastructureBean {
 	@ConditionalOnMissingBean(TransactionLocks.class)
 	@DependsOnDatabaseInitialization
 	JdbcTransactionLocks distributedLockTransactionLocks(LockProperties properties, LockTables tables,
-			BeanFactory beanFactory, DerivedPools pools) {
+			BeanFactory beanFactory, DerivedPools pools, Reporter reporter) {
 		return new JdbcTransactionLocks(properties.fencing().jdbc().resolve(beanFactory), tables,
-				(pool) -> pools.derive(pool, properties.jdbc().timeout()), beanFactory, properties.jdbc().retention());
+				(pool) -> pools.derive(pool, properties.jdbc().timeout()), beanFactory, properties.jdbc().retention(),
+				reporter);
 	}
 
 	@Bean

@@ -71,11 +71,12 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	 * Create an instance.
 	 * @param purpose what the transactions are for, a clause for exception messages
 	 */
-	DeclaredTransactions(DataSource dataSource, LockTables tables, BeanFactory beanFactory, String purpose) {
+	DeclaredTransactions(DataSource dataSource, LockTables tables, BeanFactory beanFactory, String purpose,
+			Reporter reporter) {
+		this.reporter = reporter;
 		this.tables = tables;
 		this.dataSource = dataSource;
 		this.purpose = purpose;
-		this.reporter = Reporter.of(beanFactory);
 		setBeanFactory(beanFactory);
 		this.contexts = SingletonSupplier.of(() -> beanFactory.getBeanProvider(CallerContext.class).stream().toList());
 		this.declarations = SingletonSupplier.of(() -> Optional

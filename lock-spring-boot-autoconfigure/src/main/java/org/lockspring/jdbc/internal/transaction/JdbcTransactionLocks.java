@@ -20,6 +20,7 @@ import org.lockspring.backend.TransactionLocks;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.core.internal.hook.EarlyRefresh;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.AutoCommitDataSource;
 import org.lockspring.jdbc.internal.DatabaseAssumptions;
 import org.lockspring.jdbc.internal.RoutedDatabases;
@@ -75,8 +76,8 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * methods declare
 	 * @param retention how long the row of a lock remains after its last use, above zero
 	 */
-	public JdbcTransactionLocks(DataSource dataSource, BeanFactory beanFactory, Duration retention) {
-		this(dataSource, LockTables.DEFAULT, UnaryOperator.identity(), beanFactory, retention);
+	public JdbcTransactionLocks(DataSource dataSource, BeanFactory beanFactory, Duration retention, Reporter reporter) {
+		this(dataSource, LockTables.DEFAULT, UnaryOperator.identity(), beanFactory, retention, reporter);
 	}
 
 	/**
@@ -91,10 +92,10 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	 * @param retention as in the other constructor
 	 */
 	public JdbcTransactionLocks(DataSource dataSource, LockTables tables, UnaryOperator<DataSource> connections,
-			BeanFactory beanFactory, Duration retention) {
+			BeanFactory beanFactory, Duration retention, Reporter reporter) {
 		this.dataSource = dataSource;
 		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
-				"lock.correctness.backend is 'transaction', so the method's own transaction holds its lock");
+				"lock.correctness.backend is 'transaction', so the method's own transaction holds its lock", reporter);
 		this.tables = tables;
 		this.databases = new RoutedDatabases<>(dataSource, connections,
 				(target, own) -> new Database(new KnownRows(target, own, tables), new RowQueues()));

@@ -13,14 +13,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.assumption.LockMistakes;
-import org.lockspring.assumption.OnMistake;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.ReportedMistakes;
-import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.aot.AotDetector;
 import org.springframework.beans.factory.annotation.Value;
@@ -145,8 +143,8 @@ class PropertyMistakeTests {
 		environment.getPropertySources().addFirst(new MapPropertySource("file", file));
 		environment.getPropertySources()
 			.addFirst(new SystemEnvironmentPropertySource("all-systemEnvironment", variables));
-		LockMistakes mistakes = new LockMistakes(OnMistake.WARN);
-		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory()).check(Reporter.of(mistakes));
+		LockMistakes mistakes = LockMistakes.warning();
+		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory()).check(mistakes.reporter());
 		assertThat(mistakes.list()).isEmpty();
 	}
 

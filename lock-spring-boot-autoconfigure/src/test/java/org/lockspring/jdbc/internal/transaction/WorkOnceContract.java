@@ -44,6 +44,7 @@ import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.internal.OnceJob;
 import org.lockspring.once.internal.OnceRuns;
@@ -475,7 +476,7 @@ abstract class WorkOnceContract {
 		store.add(new LockRun("jobs:{failed}", "failed forever", null, Outcome.FAILED, "first", old, Duration.ZERO));
 		assertThat(lastRun("old")).isEqualTo(run.withKey("old"));
 		try (JdbcRunStore other = new JdbcRunStore(this.database, LockTables.DEFAULT, new DefaultListableBeanFactory(),
-				Duration.ofSeconds(5), Duration.ofDays(1))) {
+				Duration.ofSeconds(5), Duration.ofDays(1), new Reporter())) {
 			other.add(run.withKey("other:{old}"));
 			other.housekeeping().clean();
 			assertThat(other.latest("other:{", 10)).isEmpty();

@@ -20,6 +20,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.FenceTables;
@@ -85,10 +86,10 @@ class TransactionFenceTests {
 	}
 
 	private LockTemplate locks(JdbcTransactionManager target, FencingGuard guard) {
-		TransactionFence fence = new TransactionFence(() -> List.of(guard), true, () -> false);
+		TransactionFence fence = new TransactionFence(() -> List.of(guard), true, () -> false, new Reporter());
 		target.addListener(fence);
 		return new LockTemplate(new LockBackends(this.store, this.store), new LockSettings("app"),
-				List.of(fence, new DeferredRelease()));
+				List.of(fence, new DeferredRelease(new Reporter())));
 	}
 
 	private void write(int id) {
@@ -189,7 +190,7 @@ class TransactionFenceTests {
 		RecordingGuard joins = new RecordingGuard();
 		RecordingGuard apart = new RecordingGuard();
 		apart.joins = false;
-		TransactionFence fence = new TransactionFence(() -> List.of(joins, apart), true, () -> false);
+		TransactionFence fence = new TransactionFence(() -> List.of(joins, apart), true, () -> false, new Reporter());
 		this.manager.addListener(fence);
 		LockTemplate locks = new LockTemplate(new LockBackends(this.store, this.store), new LockSettings("app"),
 				List.of(fence));
@@ -222,7 +223,7 @@ class TransactionFenceTests {
 	@Test
 	void reactiveTransactionIsNotTakenForOneOfThisThread() {
 		RecordingGuard guard = new RecordingGuard();
-		TransactionFence fence = new TransactionFence(() -> List.of(guard), true, () -> false);
+		TransactionFence fence = new TransactionFence(() -> List.of(guard), true, () -> false, new Reporter());
 		LockTemplate locks = locks(this.manager, guard);
 		locks.execute(Client.REQUEST, (lease) -> {
 			guard.claims.clear();

@@ -1,4 +1,4 @@
-package org.lockspring.assumption;
+package org.lockspring.autoconfigure.internal;
 
 /**
  * What happens when a definition or a property is valid, but does not protect what its

@@ -1,0 +1,39 @@
+package org.lockspring.autoconfigure;
+
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+
+import org.lockspring.autoconfigure.internal.OnMistake;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
+
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Role;
+import org.springframework.core.env.Environment;
+import org.springframework.util.PatternMatchUtils;
+
+/** Configures the reporter. It depends on no bean, because post-processors receive it. */
+@Configuration(proxyBeanMethods = false)
+class ReporterConfiguration implements AopInfrastructureBean {
+
+	@Bean
+	@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+	static Reporter distributedLockReporter(Environment environment) {
+		Binder binder = Binder.get(environment);
+		Map<Risk, List<String>> intended = new EnumMap<>(Risk.class);
+		for (Risk risk : Risk.values()) {
+			binder.bind(risk.property(), Bindable.listOf(String.class)).ifBound((names) -> intended.put(risk, names));
+		}
+		return new Reporter(binder.bind("lock.on-mistake", OnMistake.class).orElse(OnMistake.WARN) == OnMistake.FAIL,
+				(risk, name) -> intended.getOrDefault(risk, List.of())
+					.stream()
+					.anyMatch((pattern) -> PatternMatchUtils.simpleMatch(pattern.strip(), name)));
+	}
+
+}
