@@ -61,7 +61,7 @@ public class LockRunConfiguration implements AopInfrastructureBean {
 	@Lazy
 	@ConditionalOnMissingBean
 	LockRuns distributedLockRuns(RunStore store, LockSettings settings) {
-		return new LockRuns(store, settings);
+		return new LockRuns(store::latest, settings);
 	}
 
 	@Bean
