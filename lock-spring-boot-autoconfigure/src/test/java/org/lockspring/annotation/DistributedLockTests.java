@@ -24,8 +24,9 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
-import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import reactor.core.publisher.Mono;
+
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -77,7 +78,7 @@ class DistributedLockTests {
 			.map(StackTraceElement::getClassName)
 			.filter((name) -> name.startsWith("org.lockspring.") && !name.contains("Tests"))
 			.toList();
-		assertThat(frames).hasSizeLessThanOrEqualTo(5);
+		assertThat(frames).hasSizeLessThanOrEqualTo(6);
 	}
 
 	@Test

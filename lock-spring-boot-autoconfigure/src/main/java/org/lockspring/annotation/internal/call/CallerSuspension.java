@@ -56,7 +56,7 @@ public final class CallerSuspension {
 		LockedCall call = preparation.get();
 		return this.transactions.get()
 			.orElseThrow()
-			.suspend(method.method(), method.type(), call.keys(), () -> call.run(null));
+			.suspend(method.method(), method.type(), call.keys(), call::acquireLeases);
 	}
 
 	private void require(LockedMethod method) {

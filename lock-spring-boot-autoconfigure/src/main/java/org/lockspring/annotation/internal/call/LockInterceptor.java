@@ -142,11 +142,7 @@ public final class LockInterceptor implements MethodInterceptor {
 					method.completion() == LockedMethod.Completion.FUTURE,
 					() -> method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation));
 		}
-		if (!method.senderLocks().isEmpty()) {
-			return receive(method, invocation);
-		}
-		// An ordinary call gets one frame less in each stack trace
-		return (method.leadership() != null) ? lock(method, invocation) : call(method, invocation).run(null);
+		return method.senderLocks().isEmpty() ? lock(method, invocation) : receive(method, invocation);
 	}
 
 	/** Run a method under the locks of its sender, and under its own. */
@@ -160,7 +156,7 @@ public final class LockInterceptor implements MethodInterceptor {
 	/** Run a method with the locks that it acquires itself. */
 	private @Nullable Object lock(LockedMethod method, MethodInvocation invocation) throws Throwable {
 
-		return (method.leadership() == null) ? call(method, invocation).run(null)
+		return (method.leadership() == null) ? call(method, invocation).acquireLeases()
 				: lead(method, method.leadership(), invocation);
 	}
 
@@ -174,7 +170,7 @@ public final class LockInterceptor implements MethodInterceptor {
 			throws Throwable {
 		LeaderElection election = election(leadership.request().key());
 		LockCallback<@Nullable Object, Throwable> callback = (lease) -> checked(method.watchToken(lease),
-				call(method, invocation).run(null));
+				call(method, invocation).acquireLeases());
 		boolean interrupt = Objects.requireNonNull(leadership.leader()).interrupt();
 		Optional<Object> result = interrupt ? election.executeInterruptibly(callback) : election.execute(callback);
 		return result.orElseGet(method::skipped);
