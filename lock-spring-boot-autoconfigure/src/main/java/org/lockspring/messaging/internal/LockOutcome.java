@@ -26,7 +26,7 @@ enum LockOutcome {
 	/** A lock or its store has refused a call that has committed nothing. */
 	REFUSED,
 
-	/** They have refused a later step of a call that has committed. */
+	/** A lock or its store has refused a later step of a call that has committed. */
 	REFUSED_AFTER_COMMIT,
 
 	/** A lock was lost, and nobody knows how much of the call has committed. */

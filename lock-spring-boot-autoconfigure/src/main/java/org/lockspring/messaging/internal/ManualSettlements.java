@@ -92,7 +92,7 @@ public final class ManualSettlements {
 		/** Note that it has thrown an exception. */
 		public void fail(Throwable failure) {
 			end();
-			// It may give up on a message that has failed, but not on one that must wait
+			// The listener may give up on a failed message, but not on a waiting one
 			if (!LockOutcome.of(failure, Throwable.class).waits()) {
 				release();
 			}

@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 /** What a listener says about its messages, when it settles them by hand. */
 public enum Settlement {
 
-	/** They are done. */
+	/** The messages are done. */
 	ACKNOWLEDGED,
 
-	/** Deliver them again. */
+	/** The messages are to be delivered again. */
 	RETURNED,
 
 	/** The first ones of a batch are done, and the others are to be delivered again. */
 	PARTLY_RETURNED,
 
-	/** They have failed. They may still come back from a dead-letter queue. */
+	/** The messages have failed, but may come back from a dead-letter queue. */
 	REJECTED;
 
 	/**

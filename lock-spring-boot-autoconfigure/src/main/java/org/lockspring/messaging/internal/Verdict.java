@@ -3,7 +3,7 @@ package org.lockspring.messaging.internal;
 /** What a container does with the messages of a listener that has thrown an exception. */
 public enum Verdict {
 
-	/** They are duplicates of committed work. */
+	/** The messages are duplicates of committed work. */
 	ACKNOWLEDGE,
 
 	/** Deliver them again, after {@link ListenerGuard#pause a pause}. */

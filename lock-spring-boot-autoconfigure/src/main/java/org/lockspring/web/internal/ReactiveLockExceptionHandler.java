@@ -67,7 +67,7 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 		LockProblems.log(exchange.getRequest().getMethod().name(), path, problem, ex);
 		problem.setInstance(URI.create(path));
 		response.setRawStatusCode(problem.getStatus());
-		// They may describe the body that the controller was about to send
+		// The headers may describe the body that the controller was about to send
 		response.getHeaders().clearContentHeaders();
 		return ((HttpMessageWriter<ProblemDetail>) this.writers.get(0)).write(Mono.just(problem), PROBLEM,
 				MediaType.APPLICATION_PROBLEM_JSON, response, Map.of());

@@ -124,7 +124,7 @@ public final class LockInterceptor implements MethodInterceptor {
 		LockedMethod method = this.methods.of(invocation);
 		CallPath path = this.paths.apply(method);
 		if (this.position != null && this.position.equals(path.subscription())) {
-			var unused = MethodStart.of(invocation, path);
+			MethodStart.begin(invocation, path);
 			return ReactiveLocking.startOver(method, invocation);
 		}
 		if (this.position != null && !this.position.equals(path.lock())) {
@@ -134,7 +134,7 @@ public final class LockInterceptor implements MethodInterceptor {
 			return this.suspension.run(method, () -> call(method, invocation));
 		}
 		if (method.isReactive()) {
-			return this.reactive.get().invoke(method, invocation, MethodStart.of(invocation, path));
+			return this.reactive.get().invoke(method, invocation, MethodStart.begin(invocation, path));
 		}
 		SubmissionGuard guard = method.guard();
 		if (guard != null) {

@@ -24,7 +24,7 @@ public final class MethodStart {
 	}
 
 	/** Begin to watch a call. */
-	public static MethodStart of(MethodInvocation invocation, CallPath path) {
+	public static MethodStart begin(MethodInvocation invocation, CallPath path) {
 		if (path.start() == null) {
 			return CERTAIN;
 		}

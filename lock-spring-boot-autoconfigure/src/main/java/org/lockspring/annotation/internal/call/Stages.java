@@ -15,7 +15,7 @@ import org.springframework.util.Assert;
 /** Turns the futures that locked methods return into stages. */
 public final class Stages {
 
-	/** Its threads wait for futures that notify nobody of their completion. */
+	/** Waits, on a thread each, for futures that do not report their completion. */
 	private static final SimpleAsyncTaskExecutor waiting = new SimpleAsyncTaskExecutor("lock-future-");
 
 	static {

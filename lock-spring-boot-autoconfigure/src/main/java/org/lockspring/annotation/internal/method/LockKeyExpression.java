@@ -76,7 +76,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 
 	private static final ParameterNameDiscoverer parameterNames = new DefaultParameterNameDiscoverer();
 
-	/** Its accessors and resolvers cache what they find, and serve every call. */
+	/** The accessors and resolvers cache what they find, and serve every call. */
 	private static final StandardEvaluationContext shared = new StandardEvaluationContext();
 
 	/**
