@@ -1,10 +1,6 @@
 package org.lockspring.core;
 
-import java.util.List;
-
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.LockKeyException;
-import org.lockspring.LockRequest;
 
 /**
  * The largest call that a template accepts. Keys often come from user input, and each
@@ -36,26 +32,6 @@ public record CallLimits(int maxKeys, int maxKeyLength) {
 		if (value < 1) {
 			throw new InvalidLockDefinitionException(property, value + " would refuse every call",
 					"Set it to at least 1, or remove it");
-		}
-	}
-
-	/** Refuse a call before it has acquired anything. */
-	public void check(List<LockRequest> requests) {
-		if (requests.isEmpty()) {
-			throw new LockKeyException("executeAll was called without a lock request. Pass at least one, or run the "
-					+ "code directly if there is nothing to lock");
-		}
-		if (requests.size() > this.maxKeys) {
-			throw new LockKeyException(("Lock %s is one of %d locks in one call, and the limit is %d. Split the work "
-					+ "into batches, use one key for all of it, or raise lock.limits.max-keys")
-				.formatted(requests.get(0).description(), requests.size(), this.maxKeys));
-		}
-		for (LockRequest request : requests) {
-			if (request.key().length() > this.maxKeyLength) {
-				throw new LockKeyException(("The key of lock %s has %d characters, and the limit is %d. Use an id or "
-						+ "a hash as the key, or raise lock.limits.max-key-length")
-					.formatted(request.description(), request.key().length(), this.maxKeyLength));
-			}
 		}
 	}
 

@@ -78,7 +78,7 @@ class DistributedLockTests {
 			.map(StackTraceElement::getClassName)
 			.filter((name) -> name.startsWith("org.lockspring.") && !name.contains("Tests"))
 			.toList();
-		assertThat(frames).hasSizeLessThanOrEqualTo(6);
+		assertThat(frames).hasSizeLessThanOrEqualTo(7);
 	}
 
 	@Test

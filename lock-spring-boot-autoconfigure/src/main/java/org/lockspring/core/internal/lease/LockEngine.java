@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 
 import org.lockspring.core.LockLostEvent;
 import org.lockspring.core.LockSettings;
+import org.lockspring.core.internal.hook.FailureListener;
 import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.LockScheduler;
@@ -25,6 +26,12 @@ public record LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSet
 			List<LeaseHooks> participants, Consumer<LockLostEvent> losses, Reporter reporter) {
 		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler),
 				new LossLog(scheduler::now));
+	}
+
+	/** Tell the listeners why a blocking call has failed, and return that failure. */
+	public RuntimeException failed(RuntimeException failure) {
+		participants(FailureListener.class).forEach((listener) -> listener.failed(failure));
+		return failure;
 	}
 
 	/** Return the participants that also have an internal role. */

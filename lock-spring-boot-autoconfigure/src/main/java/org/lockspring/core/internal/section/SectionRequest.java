@@ -8,7 +8,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockKeyException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.CallLimits;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.core.internal.lease.LockEngine;
@@ -30,7 +32,7 @@ public record SectionRequest(List<LockRequest> requests, Use use, boolean separa
 	 * @throws org.lockspring.LockKeyException if the call exceeds a limit
 	 */
 	public static SectionRequest of(LockEngine engine, List<LockRequest> requests, Use use, boolean separateWaitTimes) {
-		engine.settings().limits().check(requests);
+		check(requests, engine.settings().limits());
 		long now = engine.scheduler().now();
 		if (requests.size() == 1) {
 			return new SectionRequest(List.copyOf(requests), use, true, now, Admission.PLAIN);
@@ -38,6 +40,26 @@ public record SectionRequest(List<LockRequest> requests, Use use, boolean separa
 		Map<String, LockRequest> byKey = new TreeMap<>();
 		requests.forEach((request) -> byKey.merge(request.key(), request, SectionRequest::stricter));
 		return new SectionRequest(List.copyOf(byKey.values()), use, separateWaitTimes, now, Admission.PLAIN);
+	}
+
+	/** Refuse a call that has no lock, or exceeds a limit. */
+	public static void check(List<LockRequest> requests, CallLimits limits) {
+		if (requests.isEmpty()) {
+			throw new LockKeyException("executeAll was called without a lock request. Pass at least one, or run the "
+					+ "code directly if there is nothing to lock");
+		}
+		if (requests.size() > limits.maxKeys()) {
+			throw new LockKeyException(("Lock %s is one of %d locks in one call, and the limit is %d. Split the work "
+					+ "into batches, use one key for all of it, or raise lock.limits.max-keys")
+				.formatted(requests.get(0).description(), requests.size(), limits.maxKeys()));
+		}
+		for (LockRequest request : requests) {
+			if (request.key().length() > limits.maxKeyLength()) {
+				throw new LockKeyException(("The key of lock %s has %d characters, and the limit is %d. Use an id or "
+						+ "a hash as the key, or raise lock.limits.max-key-length")
+					.formatted(request.description(), request.key().length(), limits.maxKeyLength()));
+			}
+		}
 	}
 
 	public SectionRequest with(Admission admission) {
