@@ -73,11 +73,8 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	// Not static: two registries must not see each other's leases
 	@SuppressWarnings("ThreadLocalUsage")
-	private final ThreadLocal<Map<Side, List<Hold>>> holds = ThreadLocal.withInitial(HashMap::new);
-
-	/** How many unlocks a thread may still call for holds that were given up. */
-	@SuppressWarnings("ThreadLocalUsage")
-	private final ThreadLocal<Map<Side, Integer>> givenUp = ThreadLocal.withInitial(HashMap::new);
+	private final ThreadLocal<ThreadHolds> threads = ThreadLocal
+		.withInitial(() -> new ThreadHolds(new HashMap<>(), new HashMap<>()));
 
 	/**
 	 * Create a registry.
@@ -143,7 +140,7 @@ public class LockRegistry implements AopInfrastructureBean {
 	 */
 	public void renew(Object key, Duration ttl) {
 		LockRequest request = request(key);
-		List<Hold> own = holds(request.withShared(!this.holds.get().containsKey(Side.of(request))));
+		List<Hold> own = holds(request.withShared(!this.threads.get().held().containsKey(Side.of(request))));
 		own.get(own.size() - 1).lease.extend(ttl);
 	}
 
@@ -153,7 +150,7 @@ public class LockRegistry implements AopInfrastructureBean {
 
 	/** Return how the current thread holds a lock, oldest first. */
 	private List<Hold> holds(LockRequest request) {
-		List<Hold> own = this.holds.get().get(Side.of(request));
+		List<Hold> own = this.threads.get().held().get(Side.of(request));
 		if (own == null) {
 			throw new IllegalMonitorStateException(
 					"The lock " + request.description() + " is not held by thread " + Thread.currentThread().getName());
@@ -167,22 +164,30 @@ public class LockRegistry implements AopInfrastructureBean {
 	 * renewed for ever.
 	 */
 	private void giveUp(Side side) {
-		List<Hold> own = this.holds.get().getOrDefault(side, List.of());
+		List<Hold> own = this.threads.get().held().getOrDefault(side, List.of());
 		if (!own.isEmpty()
 				&& own.stream().allMatch((hold) -> hold.lease.mode() == LockMode.EFFICIENCY && !hold.lease.isValid())) {
-			this.holds.get().remove(side);
-			this.givenUp.get().merge(side, own.size(), Integer::sum);
+			this.threads.get().held().remove(side);
+			this.threads.get().givenUp().merge(side, own.size(), Integer::sum);
 			own.forEach(Hold::end);
 		}
 	}
 
 	/** Return whether an unlock belongs to a hold that was given up. */
 	private boolean settles(Side side) {
-		if (this.holds.get().containsKey(side) || !this.givenUp.get().containsKey(side)) {
+		if (this.threads.get().held().containsKey(side) || !this.threads.get().givenUp().containsKey(side)) {
 			return false;
 		}
-		this.givenUp.get().computeIfPresent(side, (key, count) -> (count > 1) ? count - 1 : null);
+		this.threads.get().givenUp().computeIfPresent(side, (key, count) -> (count > 1) ? count - 1 : null);
 		return true;
+	}
+
+	/**
+	 * The holds of one thread.
+	 *
+	 * @param givenUp how many unlocks it may still call for holds that were given up
+	 */
+	private record ThreadHolds(Map<Side, List<Hold>> held, Map<Side, Integer> givenUp) {
 	}
 
 	private record LockPair(Lock readLock, Lock writeLock) implements ReadWriteLock {
@@ -254,7 +259,8 @@ public class LockRegistry implements AopInfrastructureBean {
 
 		private boolean acquire(Duration waitTime) {
 			Optional<LockLease> lease = this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime));
-			lease.ifPresent((acquired) -> this.registry.holds.get()
+			lease.ifPresent((acquired) -> this.registry.threads.get()
+				.held()
 				.computeIfAbsent(Side.of(this.request), (key) -> new ArrayList<>(1))
 				.add(Hold.begin(acquired)));
 			if (lease.isEmpty() && LockRequest.NO_MAX_HOLD.equals(this.request.maxHold())) {
@@ -272,7 +278,7 @@ public class LockRegistry implements AopInfrastructureBean {
 			// Holds of a lost lease end first: the others have acquired the lock again
 			Hold ended = own.remove(own.get(0).lease.isValid() ? own.size() - 1 : 0);
 			if (own.isEmpty()) {
-				this.registry.holds.get().remove(Side.of(this.request));
+				this.registry.threads.get().held().remove(Side.of(this.request));
 			}
 			ended.end();
 		}
