@@ -19,7 +19,7 @@ public record HandOverLimits(boolean enabled, int maxConsecutive, Duration maxTi
 	 */
 	public static final HandOverLimits DEFAULT = new HandOverLimits(true, 1000, Duration.ofMillis(50));
 
-	Limits forLines() {
+	Limits forQueues() {
 		return new Limits(this.enabled, this.maxConsecutive, this.maxTime);
 	}
 

@@ -34,7 +34,7 @@ class LongWaitTests {
 	private final Owners owners = new Owners("billing");
 
 	private final LockStateMachine line = new LockStateMachine("app:{k}",
-			new Rules(HandOverLimits.DEFAULT.forLines(), this.owners, Owners::holder, () -> 0.5, false));
+			new Rules(HandOverLimits.DEFAULT.forQueues(), this.owners, Owners::holder, () -> 0.5, false));
 
 	private final List<Long> reports = new ArrayList<>();
 

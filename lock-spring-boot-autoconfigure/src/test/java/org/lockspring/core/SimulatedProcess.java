@@ -86,7 +86,7 @@ public final class SimulatedProcess implements LockScheduler {
 		this.clock = new SimulatedClock(simulation);
 		this.released = simulation.chance(0.25);
 		this.backend = new SimulatedBackend(simulation, this);
-		Rules rules = new Rules(simulation.conditions.handOver.forLines(), this::newOwner, Owners::holder,
+		Rules rules = new Rules(simulation.conditions.handOver.forQueues(), this::newOwner, Owners::holder,
 				simulation::random, this.backend.supportsTokenBatches());
 		this.line = new LockStateMachine("unused", rules);
 		LockCoordinator lines = new LockCoordinator(new LockBackends(this.backend, this.backend), NAMES,
@@ -179,7 +179,7 @@ public final class SimulatedProcess implements LockScheduler {
 			Hold hold = this.line.hold();
 			if (hold != null) {
 				this.simulation.history.add(this.simulation.now(), this, "revoke", hold.caller());
-				this.sections.engine().lines().revoke("lock", hold.attempt().owner(), REVOKED);
+				this.sections.engine().coordinator().revoke("lock", hold.attempt().owner(), REVOKED);
 			}
 		});
 	}

@@ -354,7 +354,7 @@ public final class SimulationRules {
 
 	void checkEnd() {
 		for (SimulatedProcess process : this.simulation.processes()) {
-			require(process.line.isIdle() && process.sections.engine().lines().isIdle(), "%s is idle at the end",
+			require(process.line.isIdle() && process.sections.engine().coordinator().isIdle(), "%s is idle at the end",
 					process);
 			int sum = this.shares.values().stream().mapToInt(Integer::intValue).sum();
 			int even = sum / this.simulation.processes().size();

@@ -114,7 +114,7 @@ class TemplateCloseTests {
 	@Test
 	void callerThatEntersItsLineDuringTheCloseIsRefused() {
 		LockSettings settings = LongTtl.settings("app");
-		Rules rules = new Rules(settings.handOver().forLines(), () -> "reader", Owners::holder, () -> 0.5, false);
+		Rules rules = new Rules(settings.handOver().forQueues(), () -> "reader", Owners::holder, () -> 0.5, false);
 		LockScheduler scheduler = new SystemScheduler();
 		AtomicReference<LockCoordinator> lines = new AtomicReference<>();
 		lines.set(new LockCoordinator(new LockBackends(this.store, this.store), new StoredNames("app"),

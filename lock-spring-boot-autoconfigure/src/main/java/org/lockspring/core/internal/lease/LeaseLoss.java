@@ -152,7 +152,9 @@ final class LeaseLoss {
 		}
 	}
 
-	/** Lose a lease that its line has ended, unless a close may have done that. */
+	/**
+	 * Lose a lease that its state machine has ended, unless a close may have done that.
+	 */
 	void loseUnlessClosed(Ownership found) {
 		lose(loss(found), this.state::loseUnlessClosed, Runnable::run);
 	}

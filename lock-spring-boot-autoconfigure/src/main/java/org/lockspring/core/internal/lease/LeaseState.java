@@ -14,7 +14,7 @@ import org.lockspring.LockLostException;
  * atomically. This class takes no lock.
  *
  * <pre>
- * HELD   -&gt; LOST    the line has ended the lease, or a guard, an operator or the shutdown has
+ * HELD   -&gt; LOST    the state machine has ended the lease, or a guard, an operator or the shutdown has
  * HELD   -&gt; CLOSED  the last holder has left
  * LOST   -&gt; CLOSED  the same
  * </pre>
@@ -102,7 +102,7 @@ final class LeaseState {
 
 	enum Phase {
 
-		/** The lease is valid until its line says that its time is over. */
+		/** The lease is valid until its state machine says that its time is over. */
 		HELD,
 
 		/** The lease has ended, but a holder has not left it yet. */

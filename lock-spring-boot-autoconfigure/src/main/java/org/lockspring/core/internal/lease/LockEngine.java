@@ -18,14 +18,14 @@ import org.lockspring.internal.report.Reporter;
  * @param participants take part in the life of each lease, in this order
  * @param losses notified of every lease that is lost
  */
-public record LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSettings settings,
+public record LockEngine(LockCoordinator coordinator, LockScheduler scheduler, LockSettings settings,
 		List<LeaseHooks> participants, Consumer<LockLostEvent> losses, Reporter reporter, StoreOutages outages,
 		LossLog lossLog) {
 
-	public LockEngine(LockCoordinator lines, LockScheduler scheduler, LockSettings settings,
+	public LockEngine(LockCoordinator coordinator, LockScheduler scheduler, LockSettings settings,
 			List<LeaseHooks> participants, Consumer<LockLostEvent> losses, Reporter reporter) {
-		this(lines, scheduler, settings, participants, losses, reporter, new StoreOutages(lines.backends(), scheduler),
-				new LossLog(scheduler::now));
+		this(coordinator, scheduler, settings, participants, losses, reporter,
+				new StoreOutages(coordinator.backends(), scheduler), new LossLog(scheduler::now));
 	}
 
 	/** Tell the listeners why a blocking call has failed, and return that failure. */

@@ -42,7 +42,7 @@ public sealed interface Effect {
 	record Reserve(Caller caller, LockAttempt attempt) implements Effect {
 	}
 
-	/** Let a reader {@linkplain Event.Join join} a line of its own. */
+	/** Let a reader {@linkplain Event.Join join} a state machine of its own. */
 	record Admit(Caller reader, Share share) implements Effect {
 	}
 

@@ -67,7 +67,7 @@ public sealed interface Event {
 	record Released(LockAttempt attempt, @Nullable Boolean gone) implements Event {
 	}
 
-	/** A reader that was admitted begins to hold its lease, in a new line. */
+	/** A reader that was admitted begins to hold its lease, in a new state machine. */
 	record Join(Caller reader, Share share, LockEntry entry) implements Event {
 	}
 

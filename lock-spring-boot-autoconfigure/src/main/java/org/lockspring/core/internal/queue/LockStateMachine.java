@@ -36,7 +36,7 @@ import org.lockspring.fencing.FencingToken;
  * {@link Retries} until when.
  * <p>
  * Readers wait in the same queue. Once they are admitted to a {@link Share}, each of them
- * holds, renews and leaves its lease in a line of its own, by the same rules.
+ * holds, renews and leaves its lease in a state machine of its own, by the same rules.
  */
 public class LockStateMachine {
 
@@ -231,7 +231,7 @@ public class LockStateMachine {
 		return this.state;
 	}
 
-	/** Return whether nothing would be forgotten together with this line. */
+	/** Return whether nothing would be forgotten together with this state machine. */
 	public boolean isIdle() {
 		return this.state == State.FREE && this.queue.isEmpty() && this.releases.isEmpty()
 				&& (this.shares == null || this.shares.isEmpty()) && this.reservation == null;

@@ -11,7 +11,7 @@ import org.lockspring.fencing.FencingToken;
  * One reader's part of a {@link Share}, and the key of that reader's
  * {@link LockStateMachine}. The store's entry is released with the last part.
  */
-record ReaderEntry(LockCoordinator lines, Share share, Caller reader) implements LockEntry {
+record ReaderEntry(LockCoordinator coordinator, Share share, Caller reader) implements LockEntry {
 
 	@Override
 	public @Nullable FencingToken fencingToken() {
@@ -25,7 +25,7 @@ record ReaderEntry(LockCoordinator lines, Share share, Caller reader) implements
 
 	@Override
 	public CompletionStage<Ownership> release() {
-		return this.lines.unshare(this.share, this.reader);
+		return this.coordinator.unshare(this.share, this.reader);
 	}
 
 	@Override

@@ -51,7 +51,7 @@ final class PendingLock {
 		this.request = request;
 		this.deadline = since + Objects.requireNonNull(request.waitTime()).toNanos();
 		this.observer = observer;
-		this.names = engine.lines().names(request);
+		this.names = engine.coordinator().names(request);
 		if (this.names.size() > 1) {
 			Collections.rotate(this.names, (int) (engine.scheduler().random() * this.names.size()));
 		}
@@ -168,7 +168,7 @@ final class PendingLock {
 			Waiter waiter = new Waiter(lock.engine, lock.request, name, until, this.requests,
 					(answer) -> this.steps.execute(() -> received(answer)));
 			this.waiters.add(waiter);
-			lock.engine.lines().enter(waiter);
+			lock.engine.coordinator().enter(waiter);
 		}
 
 		private void received(Waiter waiter) {

@@ -81,7 +81,7 @@ public record ReactiveHold(Sections sections, SectionRequest request, ReactiveLe
 	private ReactiveCaller caller() {
 		Map<String, Consumer<LeaseEvent>> observers = new HashMap<>();
 		completeRequests().forEach((wanted) -> {
-			LockBackend backend = this.sections.engine().lines().backends().get(wanted.mode());
+			LockBackend backend = this.sections.engine().coordinator().backends().get(wanted.mode());
 			// A sender's lock needs no store
 			if (backend != null) {
 				backend.noteCaller();

@@ -47,7 +47,10 @@ public abstract class SectionCaller implements Executor {
 		}
 	}
 
-	/** Stop waiting. The lines still wait for the results of the remaining requests. */
+	/**
+	 * Stop waiting. The state machines still wait for the results of the remaining
+	 * requests.
+	 */
 	final void leave() {
 		this.gone = true;
 		runTasks();

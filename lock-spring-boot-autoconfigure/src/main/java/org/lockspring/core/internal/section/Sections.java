@@ -51,7 +51,7 @@ public final class Sections {
 	public Sections(LockEngine engine) {
 		this.engine = engine;
 		this.tasks = new TaskLocks(engine);
-		this.shared = new SharedKeys(engine.lines().backends());
+		this.shared = new SharedKeys(engine.coordinator().backends());
 	}
 
 	public LockEngine engine() {
@@ -174,7 +174,7 @@ public final class Sections {
 	 */
 	Consumer<LeaseEvent> observe(LockRequest request) {
 		return LeaseObservers.observe(this.engine.participants(), request,
-				this.engine.lines().backends().require(request.mode()).name());
+				this.engine.coordinator().backends().require(request.mode()).name());
 	}
 
 	/**
@@ -254,7 +254,7 @@ public final class Sections {
 	/** Return whether no caller holds a lock or asks for one. */
 	public boolean isIdle() {
 		// In this order, because a call holds its locks before it stops asking
-		return this.asking.get() == 0 && this.engine.lines().isIdle();
+		return this.asking.get() == 0 && this.engine.coordinator().isIdle();
 	}
 
 	/**

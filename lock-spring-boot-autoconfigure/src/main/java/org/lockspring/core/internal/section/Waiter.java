@@ -44,10 +44,13 @@ public final class Waiter implements LockCoordinator.Waiting {
 
 	private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-	/** Written by the line, before the state changes. */
+	/** Written by the state machine, before the state changes. */
 	private @Nullable HeldLease lease;
 
-	/** Set once, before the state changes: the line and a shutdown may both refuse. */
+	/**
+	 * Set once, before the state changes: the state machine and a shutdown may both
+	 * refuse.
+	 */
 	private final AtomicReference<@Nullable Refusal> refusal = new AtomicReference<>();
 
 	/**
@@ -93,7 +96,7 @@ public final class Waiter implements LockCoordinator.Waiting {
 	/** No timer would end the wait at a closed template. */
 	@Override
 	public long deadline() {
-		return this.engine.lines().isClosed() ? 0 : this.deadline;
+		return this.engine.coordinator().isClosed() ? 0 : this.deadline;
 	}
 
 	@Override
@@ -127,7 +130,7 @@ public final class Waiter implements LockCoordinator.Waiting {
 		if (!isWaiting()) {
 			return;
 		}
-		boolean cutShort = failure == null && this.engine.lines().isClosed()
+		boolean cutShort = failure == null && this.engine.coordinator().isClosed()
 				&& this.engine.scheduler().now() < this.deadline;
 		this.refusal.compareAndSet(null,
 				new Refusal(cutShort ? LockCoordinator.shuttingDown(this.request) : failure, holder));
@@ -140,7 +143,7 @@ public final class Waiter implements LockCoordinator.Waiting {
 	void cancel() {
 		State before = this.state.getAndSet(State.CANCELLED);
 		if (before == State.WAITING) {
-			this.engine.lines().cancel(this);
+			this.engine.coordinator().cancel(this);
 		}
 		else if (before == State.GRANTED) {
 			releaseUnused();
