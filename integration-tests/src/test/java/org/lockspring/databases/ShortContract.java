@@ -21,6 +21,7 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
+import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
@@ -124,7 +125,7 @@ abstract class ShortContract extends DatabaseFixture {
 	void guardAcceptsOnlyALaterAcquisitionOrTheSame(String rowOwner, String namespace, long token, String owner,
 			boolean sent, boolean accepted) {
 		JdbcFencingGuard local = this.fenced.get(JdbcFencingGuard.class);
-		JdbcFencingGuard guard = sent ? local.forSenders() : local;
+		FencingGuard guard = sent ? local.forSenders() : local;
 		FencingToken presented = new FencingToken(token, owner);
 		// The second has a witness, whose rows are part of the statement
 		for (Consumer<String> claim : List.<Consumer<String>>of((resource) -> guard.claim(resource, presented),

@@ -11,6 +11,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.testing.FenceTables;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
+import org.lockspring.transaction.internal.TransactionGuard;
 import org.postgresql.ds.PGSimpleDataSource;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -49,7 +50,7 @@ class ClaimAndCheckTests {
 			FenceTables.create(this.jdbc.getDataSource());
 			guard.claim(NAME, OLD);
 			Supplier<Boolean> older = () -> transaction
-				.execute((status) -> guard.claimAndCheckCommits(NAME, OLD) != null);
+				.execute((status) -> TransactionGuard.of(guard).claimAndCheckCommits(NAME, OLD) != null);
 			assertThat(older.get()).isTrue();
 			CompletableFuture<Boolean> accepted = transaction.execute((outer) -> {
 				guard.claimInTransaction(NAME, NEW, false);

@@ -25,12 +25,12 @@ import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.jdbc.internal.AutoCommitDataSource;
 import org.lockspring.jdbc.internal.fence.SecondConnections;
+import org.lockspring.jdbc.internal.fence.TerminationSettings;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
-import org.lockspring.transaction.internal.TerminationSettings;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.context.LifecycleProperties;

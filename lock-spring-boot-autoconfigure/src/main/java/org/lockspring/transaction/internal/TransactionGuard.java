@@ -5,12 +5,18 @@ import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 
+import org.springframework.core.InfrastructureProxy;
+
 /** The claims of a {@link FencingGuard}, as the transaction fence makes them. */
 public interface TransactionGuard {
 
-	/** Return the view of any guard. */
+	/**
+	 * Return the view of any guard. A public guard of the library wraps its own, and so
+	 * names no internal type.
+	 */
 	static TransactionGuard of(FencingGuard guard) {
-		return (guard instanceof TransactionGuard own) ? own : new GuardAdapter(guard);
+		Object target = (guard instanceof InfrastructureProxy proxy) ? proxy.getWrappedObject() : guard;
+		return (target instanceof TransactionGuard own) ? own : new GuardAdapter(guard);
 	}
 
 	/**

@@ -42,6 +42,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.jdbc.JdbcLockBackend;
+import org.lockspring.jdbc.internal.fence.JdbcGuard;
 import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.jdbc.internal.transaction.JdbcTransactionLocks;
 import org.lockspring.sql.LockTables;
@@ -447,9 +448,9 @@ public abstract class SqlDialectContract {
 	@Test
 	public void missingTableIsReportedWithItsName() {
 		JdbcFencingGuard guard = this.database.guard();
-		assertThat(guard.hasTable()).isTrue();
+		assertThat(JdbcGuard.of(guard).hasTable()).isTrue();
 		this.database.dropTables();
-		assertThat(guard.hasTable()).isFalse();
+		assertThat(JdbcGuard.of(guard).hasTable()).isFalse();
 		for (Runnable check : List.<Runnable>of(guard::requireTable, this.database.backend()::requireTable,
 				this.database.transactionLocks()::requireTable, this.database.runs()::requireTable)) {
 			assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(check::run)

@@ -27,7 +27,6 @@ import org.lockspring.sql.LockTables;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.ClaimWait;
 import org.lockspring.transaction.internal.Claimant;
-import org.lockspring.transaction.internal.TerminationSettings;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;

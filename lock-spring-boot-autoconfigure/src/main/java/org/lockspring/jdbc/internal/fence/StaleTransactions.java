@@ -23,7 +23,6 @@ import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.OpenClaim;
-import org.lockspring.transaction.internal.TerminationSettings;
 import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.dao.DataAccessException;

@@ -20,7 +20,6 @@ import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.internal.ConnectionErrors;
 import org.lockspring.sql.internal.FenceClaim;
-import org.lockspring.transaction.internal.TerminationSettings;
 import org.lockspring.transaction.internal.TransactionReports;
 
 import org.springframework.core.NestedExceptionUtils;

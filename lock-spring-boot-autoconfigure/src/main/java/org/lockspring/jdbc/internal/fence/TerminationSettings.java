@@ -1,4 +1,4 @@
-package org.lockspring.transaction.internal;
+package org.lockspring.jdbc.internal.fence;
 
 import java.util.function.UnaryOperator;
 
