@@ -13,7 +13,7 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
-import org.lockspring.r2dbc.R2dbcLeaseParticipant;
+import org.lockspring.r2dbc.internal.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.LongTtl;
 import reactor.core.publisher.Mono;

@@ -23,7 +23,7 @@ import org.lockspring.internal.report.Risk;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
-import org.lockspring.r2dbc.R2dbcLeaseParticipant;
+import org.lockspring.r2dbc.internal.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
 import reactor.core.scheduler.Schedulers;
 

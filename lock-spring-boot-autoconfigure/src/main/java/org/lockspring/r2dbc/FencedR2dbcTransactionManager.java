@@ -17,6 +17,9 @@ import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.r2dbc.internal.FencedTransaction;
+import org.lockspring.r2dbc.internal.R2dbcClaims;
+import org.lockspring.r2dbc.internal.TransactionClaims;
 import org.lockspring.transaction.internal.WatchedCommits;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -40,8 +43,7 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
  * </ol>
  * Read-only transactions are not fenced. A transaction inside another one
  * ({@code REQUIRES_NEW}) relies on the claim of the outer one, which it would otherwise
- * wait for. With an {@link R2dbcLeaseParticipant}, a lock that is acquired inside a
- * transaction claims in it.
+ * wait for. A lock that is acquired inside a transaction claims in it.
  *
  * @since 0.1.0
  */
@@ -81,7 +83,7 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 
 	@Override
 	protected ConnectionFactory obtainConnectionFactory() {
-		return new Watching(super.obtainConnectionFactory(), this.guard);
+		return new Watching(super.obtainConnectionFactory(), this.guard.claims());
 	}
 
 	@Override
@@ -112,8 +114,8 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 
 	private Mono<Void> fence(TransactionSynchronizationManager current, Object transaction,
 			TransactionDefinition definition, List<LockLease> leases) {
-		FencedTransaction fenced = new FencedTransaction(current, obtainConnectionFactory(), this.guard, transaction,
-				definition.isReadOnly());
+		FencedTransaction fenced = new FencedTransaction(current, obtainConnectionFactory(), this.guard,
+				this.guard.claims(), transaction, definition.isReadOnly());
 		fenced.register();
 		return fenced.claims()
 			.begin(leases)
@@ -198,11 +200,11 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 
 	/** Spring binds the connections of this factory to its target. */
 	private record Watching(ConnectionFactory target,
-			R2dbcFencingGuard guard) implements ConnectionFactory, InfrastructureProxy {
+			R2dbcClaims claims) implements ConnectionFactory, InfrastructureProxy {
 
 		@Override
 		public Mono<Connection> create() {
-			return Mono.from(this.target.create()).map(this.guard::watch);
+			return Mono.from(this.target.create()).map(this.claims::watch);
 		}
 
 		@Override

@@ -28,6 +28,7 @@ import org.lockspring.fencing.HeldToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.r2dbc.internal.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.testing.LockMistakes;

@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import java.util.List;
 import java.util.Set;
@@ -31,9 +31,8 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 /**
  * Keeps a lock that is acquired inside a reactive transaction until that transaction
  * ends. The next holder could otherwise read the old data. If the transaction belongs to
- * a {@link FencedR2dbcTransactionManager}, it also claims the fencing token.
- *
- * @since 0.1.0
+ * a {@link org.lockspring.r2dbc.FencedR2dbcTransactionManager}, it also claims the
+ * fencing token.
  */
 public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfrastructureBean {
 

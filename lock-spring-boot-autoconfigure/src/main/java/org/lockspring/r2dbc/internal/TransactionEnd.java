@@ -1,11 +1,12 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import java.util.ArrayList;
 import java.util.List;
 
-import org.springframework.transaction.reactive.TransactionSynchronization;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+
+import org.springframework.transaction.reactive.TransactionSynchronization;
 
 /** Releases the locks that a transaction keeps, once. */
 final class TransactionEnd implements TransactionSynchronization {

@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;

@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import java.util.List;
 import java.util.Objects;
@@ -6,21 +6,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.r2dbc.spi.ConnectionFactory;
-import org.springframework.r2dbc.connection.ConnectionHolder;
-import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import org.lockspring.fencing.FencingGuard;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
+import org.springframework.r2dbc.connection.ConnectionHolder;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+
 /**
- * An open transaction of a {@link FencedR2dbcTransactionManager}, which a lock can join.
+ * An open transaction of a {@link org.lockspring.r2dbc.FencedR2dbcTransactionManager},
+ * which a lock can join.
  */
-final class FencedTransaction {
+public final class FencedTransaction {
 
 	private final TransactionSynchronizationManager chain;
 
 	private final ConnectionFactory connectionFactory;
 
-	private final R2dbcFencingGuard guard;
+	private final FencingGuard guard;
 
 	/** Spring's object for the transaction. A savepoint has another one. */
 	private final Object transaction;
@@ -35,15 +38,15 @@ final class FencedTransaction {
 
 	private final CompletableFuture<Void> removed = new CompletableFuture<>();
 
-	FencedTransaction(TransactionSynchronizationManager chain, ConnectionFactory connectionFactory,
-			R2dbcFencingGuard guard, Object transaction, boolean readOnly) {
+	public FencedTransaction(TransactionSynchronizationManager chain, ConnectionFactory connectionFactory,
+			FencingGuard guard, R2dbcClaims claims, Object transaction, boolean readOnly) {
 		this.chain = chain;
 		this.connectionFactory = connectionFactory;
 		this.guard = guard;
 		this.transaction = transaction;
 		this.holder = (ConnectionHolder) Objects.requireNonNull(chain.getResource(connectionFactory));
 		this.connection = new TransactionConnection(this.holder.getConnection());
-		this.claims = new TransactionClaims(guard, this.connection, readOnly,
+		this.claims = new TransactionClaims(claims, this.connection, readOnly,
 				all(chain).stream()
 					.filter((outer) -> outer.guard.equals(guard) && outer.isOpen())
 					.findFirst()
@@ -52,18 +55,18 @@ final class FencedTransaction {
 	}
 
 	/** Return the transactions of a chain, innermost first. */
-	static List<FencedTransaction> all(TransactionSynchronizationManager chain) {
+	public static List<FencedTransaction> all(TransactionSynchronizationManager chain) {
 		return (chain.getResource(Stack.class) instanceof Stack stack) ? stack.transactions() : List.of();
 	}
 
-	void register() {
+	public void register() {
 		if (!this.chain.hasResource(Stack.class)) {
 			this.chain.bindResource(Stack.class, new Stack(new CopyOnWriteArrayList<>()));
 		}
 		all(this.chain).add(0, this);
 	}
 
-	boolean is(Object transaction) {
+	public boolean is(Object transaction) {
 		return this.transaction.equals(transaction);
 	}
 
@@ -72,15 +75,15 @@ final class FencedTransaction {
 	}
 
 	/** Return whether the transaction is open and not suspended. */
-	boolean isCurrent() {
+	public boolean isCurrent() {
 		return isOpen() && this.holder.equals(this.chain.getResource(this.connectionFactory));
 	}
 
-	R2dbcFencingGuard guard() {
+	public FencingGuard guard() {
 		return this.guard;
 	}
 
-	TransactionClaims claims() {
+	public TransactionClaims claims() {
 		return this.claims;
 	}
 
@@ -101,16 +104,16 @@ final class FencedTransaction {
 	}
 
 	/** Wait until nothing else uses the transaction, before its commit or rollback. */
-	Mono<Void> complete() {
+	public Mono<Void> complete() {
 		return Mono.defer(this.connection::end).then(resumed());
 	}
 
-	Mono<Void> rollback() {
+	public Mono<Void> rollback() {
 		return Mono.defer(() -> Mono.from(this.connection.get().rollbackTransaction()));
 	}
 
 	/** Release the connection and then the locks. */
-	Mono<Void> cleanUp(Mono<Void> cleanup) {
+	public Mono<Void> cleanUp(Mono<Void> cleanup) {
 		return Flux.concatDelayError(this.connection.restoreAutoCommit(), cleanup, this.end.release())
 			.then()
 			.doFinally((signal) -> {
@@ -121,7 +124,7 @@ final class FencedTransaction {
 	}
 
 	/** End a transaction that Spring will never end. */
-	Mono<Void> abandon() {
+	public Mono<Void> abandon() {
 		return Mono.defer(() -> !isOpen() ? Mono.empty()
 				: Flux
 					.concatDelayError(complete(), rollback(), this.claims.rolledBack(),

@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 /** Why a token is claimed, which decides what the claim must expect. */
 enum Occasion {

@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import java.time.Duration;
 import java.util.HashMap;

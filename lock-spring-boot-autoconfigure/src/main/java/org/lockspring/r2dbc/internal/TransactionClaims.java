@@ -1,4 +1,4 @@
-package org.lockspring.r2dbc;
+package org.lockspring.r2dbc.internal;
 
 import java.util.Collection;
 import java.util.Comparator;
@@ -39,11 +39,11 @@ import org.springframework.transaction.UnexpectedRollbackException;
  * transaction of a chain that claims it. Inner transactions rely on that claim, which
  * they would otherwise wait for.
  */
-final class TransactionClaims {
+public final class TransactionClaims {
 
 	private static final Log logger = LogFactory.getLog(TransactionClaims.class);
 
-	private final R2dbcFencingGuard guard;
+	private final R2dbcClaims claims;
 
 	private final TransactionConnection connection;
 
@@ -75,16 +75,16 @@ final class TransactionClaims {
 	/** The error of a claim at which the database may have rolled back everything. */
 	private volatile @Nullable R2dbcException rolledBackBy;
 
-	TransactionClaims(R2dbcFencingGuard guard, TransactionConnection connection, boolean readOnly,
+	TransactionClaims(R2dbcClaims claims, TransactionConnection connection, boolean readOnly,
 			@Nullable TransactionClaims outer) {
-		this.guard = guard;
+		this.claims = claims;
 		this.connection = connection;
 		this.readOnly = readOnly;
 		this.outer = outer;
 	}
 
 	/** Claim the tokens of the leases under which the transaction begins. */
-	Mono<Void> begin(List<LockLease> held) {
+	public Mono<Void> begin(List<LockLease> held) {
 		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this::add);
 		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty()
 				: this.connection.run(() -> this.connection.stayInTransaction(session())
@@ -94,7 +94,7 @@ final class TransactionClaims {
 	private Mono<Void> claimFirst(LockLease lease) {
 		return claim(lease, Occasion.BEGINNING).onErrorMap(R2dbcException.class,
 				(ex) -> switch (session().classify(ex)) {
-					case BLOCKED -> this.guard.translate(lease.name(), ex);
+					case BLOCKED -> this.claims.translate(lease.name(), ex);
 					case CONFLICT -> new ReactiveConflictException(lease.name(), ex);
 					default -> ex;
 				});
@@ -102,11 +102,11 @@ final class TransactionClaims {
 
 	/** Throws if the database is not supported, so only a claim may ask. */
 	private R2dbcSession session() {
-		return this.guard.session(this.connection.get());
+		return this.claims.session(this.connection.get());
 	}
 
 	private FenceRow row(LockLease lease) {
-		return this.guard.of(lease).row(this.connection.get(), lease.name(), token(lease));
+		return this.claims.of(lease).row(this.connection.get(), lease.name(), token(lease));
 	}
 
 	/** Return whether a statement has failed because an earlier one has. */
@@ -144,7 +144,7 @@ final class TransactionClaims {
 	 * snapshot then cannot lock
 	 */
 	Mono<Void> enter(LockLease lease, boolean claimOnAcquire, boolean claimedByJdbc) {
-		Mono<Void> ahead = claimOnAcquire ? this.guard.of(lease).claimAndCommit(lease.name(), token(lease))
+		Mono<Void> ahead = claimOnAcquire ? this.claims.of(lease).claimAndCommit(lease.name(), token(lease))
 				: Mono.empty();
 		return this.connection.run(() -> {
 			if (this.leases.containsKey(lease)) {
@@ -154,7 +154,7 @@ final class TransactionClaims {
 			if ((this.readOnly || claimedByJdbc) && !owner(lease).rows.containsKey(lease.name())) {
 				Mono<Void> withoutSnapshot = this.readOnly ? ahead : unlessCommitted(lease, claim);
 				claim = needsSecondConnection()
-					.flatMap((snapshot) -> (snapshot && claimOnAcquire) ? this.guard.of(lease)
+					.flatMap((snapshot) -> (snapshot && claimOnAcquire) ? this.claims.of(lease)
 						.claimBeside(this.connection.get(), lease.name(), token(lease))
 						.doOnSuccess((done) -> this.beside.add(lease)) : withoutSnapshot);
 			}
@@ -237,7 +237,7 @@ final class TransactionClaims {
 	}
 
 	/** Check right before the commit that the transaction may commit. */
-	Mono<Void> check() {
+	public Mono<Void> check() {
 		return this.readOnly ? Mono.empty() : Mono.defer(this::requireWhole)
 			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease))))
 			// The commit will fail, as it does without a lock
@@ -266,7 +266,7 @@ final class TransactionClaims {
 						.formatted(LockRequest.describe(lease.key()))));
 		}
 		if (this.beside.contains(lease)) {
-			return this.guard.of(lease).claimAndCommit(lease.name(), token(lease));
+			return this.claims.of(lease).claimAndCommit(lease.name(), token(lease));
 		}
 		// One transaction may serve several tokens of a key, in their order
 		LockLease claimed = owner(lease).rows.get(lease.name());
@@ -277,7 +277,7 @@ final class TransactionClaims {
 				return row(this.rows.getOrDefault(lease.name(), lease)).checkInnerCommits();
 			}
 			return owner.committedInside.contains(lease) ? Mono.empty()
-					: this.guard.claimInner(this.connection.get(), lease.name(), token(lease));
+					: this.claims.claimInner(this.connection.get(), lease.name(), token(lease));
 		}));
 	}
 
@@ -293,7 +293,7 @@ final class TransactionClaims {
 	}
 
 	/** Note the commit, which a later loss of a lock does not undo. */
-	void committed() {
+	public void committed() {
 		if (this.readOnly) {
 			return;
 		}
@@ -309,7 +309,7 @@ final class TransactionClaims {
 	 * Restore the claims that inner commits relied on, for guards that read only a lock's
 	 * main row.
 	 */
-	Mono<Void> rolledBack() {
+	public Mono<Void> rolledBack() {
 		Connection own = this.connection.get();
 		return inOrder(this.committedInside,
 				(lease) -> !this.rows.containsKey(lease.name()) ? Mono.empty()
@@ -320,7 +320,7 @@ final class TransactionClaims {
 							.onErrorResume((ex) -> notRestored(lease, ex)));
 	}
 
-	Mono<Void> savepointCreated() {
+	public Mono<Void> savepointCreated() {
 		Set<String> locked = Set.copyOf(this.rows.keySet());
 		// The driver silently skips a savepoint in an aborted transaction
 		return (locked.isEmpty() ? Mono.just(true) : session().isIntact())
@@ -333,7 +333,7 @@ final class TransactionClaims {
 	 * Roll back to a savepoint. After a cancellation, Spring ends the transaction
 	 * concurrently, and a late statement would abort the claim that follows.
 	 */
-	Mono<Void> rollBackToSavepoint(Mono<Void> rollback) {
+	public Mono<Void> rollBackToSavepoint(Mono<Void> rollback) {
 		return this.connection.runUnlessEnding(rollback).then(Mono.defer(this::restoreClaims));
 	}
 
@@ -344,7 +344,7 @@ final class TransactionClaims {
 							.onErrorResume((ex) -> notRestored(lease, ex)));
 	}
 
-	Mono<Void> releaseSavepoint(Mono<Void> release) {
+	public Mono<Void> releaseSavepoint(Mono<Void> release) {
 		return this.connection.runUnlessEnding(release).doOnSuccess((done) -> this.savepoints.poll());
 	}
 
