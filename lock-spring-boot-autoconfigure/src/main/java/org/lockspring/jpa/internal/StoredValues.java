@@ -177,7 +177,7 @@ record StoredValues(SharedSessionContractImplementor session) {
 			return value;
 		}
 		if (type.isCollectionType()) {
-			// This finds the owner's collection, which is refreshed by itself
+			// Assembling finds the owner's collection, which is refreshed by itself
 			return type.assemble(type.disassemble(value, this.session, owner), this.session, owner);
 		}
 		if (type.isAssociationType()) {

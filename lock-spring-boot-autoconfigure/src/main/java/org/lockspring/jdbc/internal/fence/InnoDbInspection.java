@@ -45,7 +45,7 @@ final class InnoDbInspection {
 
 	private static final String SELECT = "SELECT 1 FROM lock_fence WHERE resource = %s LOCK IN SHARE MODE";
 
-	// Its driver would log a WARN for each error
+	// MariaDB's driver would log a WARN for each error
 	private static final String MARIADB_QUIET = "BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR " + LOCK_WAIT_TIMEOUT
 			+ " SELECT 0; SET STATEMENT innodb_lock_wait_timeout=0 FOR " + SELECT.formatted(WitnessRows.literal())
 			+ "; END";

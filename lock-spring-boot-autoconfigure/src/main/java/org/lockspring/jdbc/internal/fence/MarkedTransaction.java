@@ -252,7 +252,7 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	private boolean call(Connection connection, Predicate<JdbcSession> work) {
 		DataSource single = new BorrowedConnection(connection);
-		// Unbound, it would add a callback to the thread's transaction each time
+		// An unbound data source would add a callback to the transaction each time
 		TransactionSynchronizationManager.bindResource(single, new ConnectionHolder(connection));
 		try {
 			return work.test(new JdbcSession(single, this.database));

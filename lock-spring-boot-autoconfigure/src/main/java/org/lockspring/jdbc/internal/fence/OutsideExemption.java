@@ -116,7 +116,7 @@ final class OutsideExemption {
 		}
 		this.kept = null;
 		try {
-			// This commits. The mark then means nothing, and its row can be used again
+			// Auto-commit commits the mark, which then means nothing, and frees its row
 			released.connection().setAutoCommit(true);
 		}
 		catch (SQLException ex) {

@@ -73,7 +73,7 @@ public final class Witnesses {
 
 		/**
 		 * Serves all claims with which the transaction begins. It is taken only once:
-		 * after a rollback by the server, it would testify to claims that are gone.
+		 * after a rollback by the server, it would confirm claims that are gone.
 		 */
 		private @Nullable Witness lasting;
 

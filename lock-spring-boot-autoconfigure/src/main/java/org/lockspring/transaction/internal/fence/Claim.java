@@ -136,7 +136,7 @@ final class Claim {
 			return; // only another resource commits now
 		}
 		// 2. Record the commit, so that older holders find it after the owner's rollback.
-		// That fails if a newer holder has left a record. Otherwise, look for one
+		// Recording fails if a newer holder has left a record. Otherwise, look for one
 		if (this.loan != null && this.loan.beginRecord()) {
 			this.key.guard().recordCommit(this.key.resource(), this.key.token());
 		}

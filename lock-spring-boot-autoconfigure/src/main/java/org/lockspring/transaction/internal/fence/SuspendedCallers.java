@@ -99,7 +99,7 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 					? beans.getBean(SOURCE, TransactionAttributeSource.class) : unique;
 			setBeanFactory(beans);
 			setTransactionAttributeSource(source);
-			// It knows the manager of a TransactionManagementConfigurer
+			// The interceptor knows the manager of a TransactionManagementConfigurer
 			beans.getBeanProvider(TransactionInterceptor.class)
 				.stream()
 				.filter((advice) -> Objects.equals(advice.getTransactionAttributeSource(), source))
