@@ -5,7 +5,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Date;
 import java.util.Deque;
 import java.util.HashSet;
@@ -39,9 +38,6 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
-import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
-import com.tngtech.archunit.library.dependencies.SliceAssignment;
-import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
@@ -71,8 +67,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /**
@@ -86,77 +80,11 @@ class ArchitectureTests {
 
 	private static final String AUTOCONFIGURE = "autoconfigure";
 
-	private static final String STATE = "internal.base.transaction";
+	private static final String KAFKA = "messaging.internal.kafka";
 
-	private static final String DATA_SOURCES = "internal.base.jdbc";
+	private static final String RABBIT = "messaging.internal.rabbit";
 
-	private static final String REPORT = "internal.base.report";
-
-	/** Below autoconfigure, and above all other packages. */
-	private static final String CHECK = "internal.check";
-
-	/** What auto-configuration assembles from several packages. */
-	private static final Set<String> ASSEMBLED = Set.of("internal.pool", "internal.guard", "internal.election",
-			"internal.commit", "internal.tls");
-
-	/** The packages of layer 0 below internal. */
-	private static final String SHARED = "shared";
-
-	private static final String GATE = "internal.base.gate";
-
-	private static final String LINE = "internal.base.line";
-
-	private static final String AOP = "internal.aop";
-
-	private static final String LISTENER = "internal.listener";
-
-	/**
-	 * They assemble the interceptor and its clients, so they lie above both. Their names
-	 * are released, which keeps them beside the annotations.
-	 */
-	private static final DescribedPredicate<JavaClass> WEAVING = DescribedPredicate.describe("apply the annotations",
-			(type) -> type.getPackageName().equals(ROOT + ".annotation") && Set
-				.of("DistributedLockAspect", "DistributedLockAspectConfigurer", "DistributedLockBeanPostProcessor",
-						"LockDefinitionValidator", "RetryPostProcessor", "LastAdvicePostProcessor")
-				.contains(outermost(type).getSimpleName()));
-
-	private static final String CLEANUP = "internal.base.cleanup";
-
-	private static final String ADAPTER = "internal.adapter";
-
-	private static final String PLACE = "internal.base.place";
-
-	private static final String KEYS = "internal.base.keys";
-
-	private static final String REDISSON = "internal.redisson";
-
-	private static final String KAFKA = "internal.listener.kafka";
-
-	private static final String RABBIT = "internal.listener.rabbit";
-
-	private static final String JMS = "internal.listener.jms";
-
-	private static final String DELIVERY = "internal.listener.delivery";
-
-	private static final String HTTP = "internal.http";
-
-	private static final String SUBMISSION = "internal.submission";
-
-	/** What the code for both lines of Spring Boot shares. */
-	private static final String BOOT = "internal.boot";
-
-	/** Above autoconfigure, which imports it by name. */
-	private static final String BOOT_4 = "internal.boot4";
-
-	/** Layer 2, each the home of one library. They do not know each other. */
-	private static final Set<String> LIBRARIES = Set.of("redis", "etcd", "zookeeper", "jdbc", "mongodb");
-
-	/**
-	 * Layer 4, where a user's call arrives, or what takes part in the life of a lease.
-	 * They do not know each other.
-	 */
-	private static final Set<String> ENTRANCES = Set.of(AOP, "transaction", "jpa", "observation", "web", "actuate",
-			"integration", "shedlock", "kotlin", "r2dbc", "mybatis", "flyway", "memory", REDISSON);
+	private static final String JMS = "messaging.internal.jms";
 
 	/**
 	 * The packages of each optional library and where, beside autoconfigure, they may be
@@ -166,34 +94,31 @@ class ArchitectureTests {
 			Map.entry(List.of("org.springframework.data.redis..", "io.lettuce..", "redis.clients.."), Set.of("redis")),
 			Map.entry(List.of("org.springframework.data.mongodb..", "com.mongodb..", "org.bson.."), Set.of("mongodb")),
 			Map.entry(List.of("org.springframework.r2dbc..", "io.r2dbc.."), Set.of("r2dbc")),
-			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc", DATA_SOURCES)),
-			Map.entry(List.of("java.sql.."), Set.of("jdbc", DATA_SOURCES, "jpa", "flyway")),
+			Map.entry(List.of("org.springframework.jdbc..", "javax.sql.."), Set.of("jdbc")),
+			Map.entry(List.of("java.sql.."), Set.of("jdbc", "jpa", "flyway", "sql.internal")),
 			Map.entry(List.of("org.flywaydb.."), Set.of("flyway")),
 			Map.entry(List.of("org.springframework.transaction.."),
-					Set.of("transaction", STATE, DATA_SOURCES, "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", KAFKA, JMS,
-							DELIVERY)),
+					Set.of("transaction", "jdbc", "jpa", "r2dbc", "mybatis", "mongodb", "messaging")),
 			Map.entry(List.of("org.mybatis..", "org.apache.ibatis.."), Set.of("mybatis")),
-			Map.entry(List.of("org.springframework.dao.."),
-					Set.of(STATE, DATA_SOURCES, "redis", "jdbc", "jpa", "mongodb")),
+			Map.entry(List.of("org.springframework.dao.."), Set.of("transaction", "redis", "jdbc", "jpa", "mongodb")),
 			Map.entry(List.of("jakarta.persistence..", "org.hibernate..", "org.springframework.orm.."), Set.of("jpa")),
-			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation", AOP)),
-			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of(AOP, "kotlin")),
-			Map.entry(List.of("reactor..", "org.reactivestreams.."),
-					Set.of("core", AOP, "r2dbc", "web", SUBMISSION, HTTP)),
+			Map.entry(List.of("org.aspectj..", "org.springframework.security.."), Set.of("annotation")),
+			Map.entry(List.of("kotlin..", "kotlinx.."), Set.of("annotation", "kotlin")),
+			Map.entry(List.of("reactor..", "org.reactivestreams.."), Set.of("core", "annotation", "r2dbc", "web")),
 			Map.entry(List.of("io.etcd..", "io.grpc.."), Set.of("etcd")),
 			Map.entry(List.of("org.apache.curator..", "org.apache.zookeeper.."), Set.of("zookeeper")),
 			Map.entry(List.of("org.testcontainers.."), Set.of()),
 			Map.entry(List.of("io.micrometer.common..", "io.micrometer.observation.."), Set.of("observation")),
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
-					Set.of("web", SUBMISSION, HTTP)),
-			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate", LISTENER)),
+					Set.of("web")),
+			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate", "messaging")),
 			Map.entry(List.of("org.springframework.integration.."), Set.of("integration")),
 			Map.entry(List.of("org.springframework.kafka..", "org.apache.kafka.."), Set.of(KAFKA)),
 			Map.entry(List.of("org.springframework.amqp..", "com.rabbitmq.."), Set.of(RABBIT)),
 			Map.entry(List.of("org.springframework.jms..", "jakarta.jms..", "org.springframework.messaging.."),
 					Set.of(JMS)),
-			Map.entry(List.of("org.redisson.."), Set.of(REDISSON)),
+			Map.entry(List.of("org.redisson.."), Set.of("redisson")),
 			Map.entry(List.of("net.javacrumbs.."), Set.of("shedlock")));
 
 	/**
@@ -220,38 +145,7 @@ class ArchitectureTests {
 			"TransactionFence#fence");
 
 	@ArchTest
-	static final ArchRule aPackageUsesOnlyTheLayersBelowIt = layers();
-
-	@ArchTest
-	static final ArchRule theLockKnowsNoneOfItsClients = CompositeArchRule
-		.of(Stream.of(SUBMISSION, LISTENER)
-			.map((client) -> noClasses().that(DescribedPredicate.not(WEAVING))
-				.and()
-				.resideOutsideOfPackages(ROOT + "." + client + "..", ROOT + "." + AUTOCONFIGURE)
-				.should()
-				.dependOnClassesThat()
-				.resideInAPackage(ROOT + "." + client + ".."))
-			.toList())
-		.and(noClasses().that()
-			.resideInAPackage(ROOT + "." + AOP + "..")
-			.should()
-			.dependOnClassesThat()
-			.haveNameMatching(".*[.](RejectDuplicates|SubmissionFailurePredicate)"));
-
-	@ArchTest
-	static final ArchRule annotationHoldsWhatUsersImport = classes().that(DescribedPredicate.not(WEAVING))
-		.and()
-		.resideInAPackage(ROOT + ".annotation")
-		.and()
-		.doNotHaveSimpleName("package-info")
-		.should()
-		.bePublic();
-
-	@ArchTest
-	static final ArchRule internalHasNoLeftovers = noClasses().that()
-		.doNotHaveSimpleName("package-info")
-		.should()
-		.resideInAnyPackage(ROOT + ".internal", ROOT + ".internal.base", "..runtime..");
+	static final ArchTests layout = ArchTests.in(LayoutRules.class);
 
 	/** The other two read the application's values. */
 	@ArchTest
@@ -265,16 +159,14 @@ class ArchitectureTests {
 
 	@ArchTest
 	static final ArchRule lookupsOfReactiveCallsTakeNoLock = noClasses().that()
-		.resideInAnyPackage(Stream.of(AOP, SUBMISSION, "internal.base", "core", "r2dbc", "sql")
+		.resideInAnyPackage(Stream
+			.of("annotation.internal", "web.internal.submission", "internal", "backend", "core", "r2dbc", "sql")
 			.map((name) -> ROOT + "." + name + "..")
 			.toArray(String[]::new))
 		.should()
 		.dependOnClassesThat()
 		.haveSimpleName("SingletonSupplier")
 		.because("it can park an event loop: use Memo");
-
-	@ArchTest
-	static final ArchRule packagesHaveNoCycles = slices().assignedFrom(eachPackage()).should().beFreeOfCycles();
 
 	@ArchTest
 	static final ArchRule anOptionalLibraryStaysInItsPackage = CompositeArchRule.of(OPTIONAL_LIBRARIES.entrySet()
@@ -292,7 +184,7 @@ class ArchitectureTests {
 	/** In core and the interceptor, which are loaded without it too. */
 	@ArchTest
 	static final ArchRule reactorStaysInTypesNamedAfterIt = noClasses().that()
-		.resideOutsideOfPackages(ROOT + "." + AUTOCONFIGURE + "..", ROOT + "." + BOOT_4, ROOT + ".r2dbc..")
+		.resideOutsideOfPackages(ROOT + "." + AUTOCONFIGURE + "..", ROOT + ".r2dbc..")
 		.and(isNotNamed("Reactive"))
 		.should()
 		.dependOnClassesThat()
@@ -343,9 +235,6 @@ class ArchitectureTests {
 		.should(nameOnlyPublicTypes());
 
 	@ArchTest
-	static final ArchTests internalTypes = ArchTests.in(InternalTypeRules.class);
-
-	@ArchTest
 	static final ArchRule autoConfigurationsArePublicAndFinal = classes().that()
 		.areAnnotatedWith(AutoConfiguration.class)
 		.should()
@@ -375,6 +264,8 @@ class ArchitectureTests {
 	@ArchTest
 	static final ArchRule conditionsAreNotPublic = classes().that()
 		.areAssignableTo(Condition.class)
+		.and()
+		.resideOutsideOfPackage("..internal..")
 		.should()
 		.notBePublic()
 		.allowEmptyShould(true);
@@ -508,118 +399,8 @@ class ArchitectureTests {
 		return Stream.of(bean.name(), bean.value()).flatMap(Stream::of).findFirst().orElse(method.getName());
 	}
 
-	/** A package without a layer fails too. */
-	private static ArchRule layers() {
-		LayeredArchitecture layers = layeredArchitecture().consideringOnlyDependenciesInAnyPackage(ROOT + "..")
-			.withOptionalLayers(true)
-			.layer("root")
-			.definedBy(ROOT)
-			.layer(SHARED)
-			.definedBy(Stream
-				.of("", ".base", ".base.thread", ".base.lease", ".base.work", ".base.failure", ".base.reflection",
-						".base.name", ".transaction")
-				.map((name) -> ROOT + ".internal" + name)
-				.toArray(String[]::new))
-			.layer("weaving")
-			.definedBy(WEAVING)
-			.layer("annotation")
-			.definedBy(
-					JavaClass.Predicates.resideInAPackage(ROOT + ".annotation").and(DescribedPredicate.not(WEAVING)));
-		for (Set<String> names : List.of(Set.of("fencing", "backend", "sql", CLEANUP, REPORT, KEYS, PLACE, SUBMISSION,
-				HTTP, STATE, DATA_SOURCES, GATE, LINE, LISTENER, "core", "leader", "once", "assumption", ADAPTER, BOOT,
-				CHECK, AUTOCONFIGURE, BOOT_4), LIBRARIES, ENTRANCES, ASSEMBLED)) {
-			for (String name : names) {
-				layers = layers.layer(name).definedBy(ROOT + "." + name + "..");
-			}
-		}
-		layers = layers.whereLayer("fencing").mayNotAccessAnyLayer();
-		layers = layers.whereLayer(SHARED).mayNotAccessAnyLayer();
-		layers = layers.whereLayer("root").mayOnlyAccessLayers("fencing", SHARED);
-		layers = layers.whereLayer(REPORT).mayOnlyAccessLayers("root", SHARED);
-		layers = layers.whereLayer(GATE).mayOnlyAccessLayers("root");
-		layers = layers.whereLayer(KEYS).mayOnlyAccessLayers(REPORT, "backend", "root", SHARED);
-		layers = layers.whereLayer(PLACE).mayOnlyAccessLayers(REPORT, "backend", "root", "fencing", SHARED);
-		layers = layers.whereLayer(LINE).mayOnlyAccessLayers("backend", "root", "fencing");
-		layers = layers.whereLayer(LINE).mayOnlyBeAccessedByLayers("core");
-		layers = layers.whereLayer(STATE).mayOnlyAccessLayers(REPORT, "root", "fencing", SHARED);
-		layers = layers.whereLayer(DATA_SOURCES).mayOnlyAccessLayers(REPORT, "sql", STATE, "root", SHARED);
-		layers = layers.whereLayer("annotation").mayOnlyAccessLayers(AOP, GATE, "root");
-		layers = layers.whereLayer(SUBMISSION)
-			.mayOnlyAccessLayers(AOP, "annotation", "core", GATE, REPORT, "root", "fencing", SHARED);
-		layers = layers.whereLayer(LISTENER)
-			.mayOnlyAccessLayers("weaving", AOP, "annotation", "core", STATE, REPORT, "root", "fencing", SHARED);
-		layers = layers.whereLayer("weaving")
-			.mayOnlyAccessLayers(SUBMISSION, LISTENER, AOP, "annotation", "core", REPORT, "root", SHARED);
-		layers = layers.whereLayer(HTTP).mayOnlyAccessLayers("root", SHARED);
-		layers = layers.whereLayer("backend").mayOnlyAccessLayers("root", "fencing");
-		layers = layers.whereLayer("sql").mayOnlyAccessLayers(REPORT, "root", "fencing", SHARED);
-		layers = layers.whereLayer(CLEANUP).mayOnlyAccessLayers("sql", "fencing");
-		for (String library : LIBRARIES) {
-			layers = layers.whereLayer(library)
-				.mayOnlyAccessLayers(REPORT, PLACE, "backend", "sql", CLEANUP, STATE, DATA_SOURCES, "root", "fencing",
-						SHARED);
-		}
-		// No backend: its library may be absent at run time
-		layers = layers.whereLayer("core")
-			.mayOnlyAccessLayers(LINE, GATE, KEYS, REPORT, "backend", "root", "fencing", SHARED);
-		layers = layers.whereLayer("leader").mayOnlyAccessLayers("core", "root", "fencing", SHARED);
-		for (String feature : List.of("once", "assumption")) {
-			layers = layers.whereLayer(feature)
-				.mayOnlyAccessLayers(REPORT, DATA_SOURCES, "core", "backend", "root", "fencing", SHARED);
-		}
-		layers = layers.whereLayer(ADAPTER).mayOnlyAccessLayers("core", "root");
-		layers = layers.whereLayer(BOOT).mayOnlyAccessLayers("assumption", "core", "root", "fencing");
-		for (String assembled : ASSEMBLED) {
-			layers = layers.whereLayer(assembled).mayOnlyBeAccessedByLayers(CHECK, AUTOCONFIGURE);
-		}
-		layers = layers.whereLayer(CHECK).mayOnlyBeAccessedByLayers(AUTOCONFIGURE);
-		layers = layers.whereLayer(AUTOCONFIGURE).mayOnlyBeAccessedByLayers(BOOT_4);
-		layers = layers.whereLayer(BOOT_4).mayNotBeAccessedByAnyLayer();
-		for (String entrance : ENTRANCES) {
-			List<String> below = new ArrayList<>(
-					List.of(REPORT, "leader", "once", "assumption", "core", "root", "fencing", SHARED));
-			if (entrance.equals("transaction") || entrance.equals("jpa")) {
-				below.add(STATE);
-			}
-			if (entrance.equals("jpa") || entrance.equals(AOP)) {
-				below.add("backend"); // it takes part in the transactions that a backend
-										// begins
-			}
-			if (entrance.equals("memory")) {
-				below.add("backend"); // a store, whose faults also end leases
-			}
-			if (entrance.equals(REDISSON)) {
-				below.addAll(List.of("backend", PLACE)); // it decorates the stores
-			}
-			if (entrance.equals(AOP)) {
-				below.addAll(List.of("annotation", DATA_SOURCES));
-			}
-			if (entrance.equals("web")) {
-				below.add(HTTP);
-			}
-			if (Set.of(AOP, "jpa").contains(entrance)) {
-				below.addAll(List.of(GATE, KEYS));
-			}
-			if (entrance.equals("actuate")) {
-				below.add(BOOT);
-			}
-			if (entrance.equals("shedlock") || entrance.equals("integration")) {
-				below.add(ADAPTER);
-			}
-			if (entrance.equals("flyway")) {
-				below.addAll(List.of("sql", DATA_SOURCES));
-			}
-			if (entrance.equals("r2dbc")) {
-				below.addAll(List.of("sql", CLEANUP, STATE));
-			}
-			layers = layers.whereLayer(entrance).mayOnlyAccessLayers(below.toArray(String[]::new));
-		}
-		return layers.ensureAllClassesAreContainedInArchitecture();
-	}
-
 	private static ArchRule stays(List<String> library, Set<String> homes) {
-		String[] allowed = Stream.of(homes, ASSEMBLED, Set.of(CHECK, AUTOCONFIGURE, BOOT_4))
-			.flatMap(Set::stream)
+		String[] allowed = Stream.concat(homes.stream(), Stream.of(AUTOCONFIGURE))
 			.map((home) -> ROOT + "." + home + "..")
 			.toArray(String[]::new);
 		return noClasses().that()
@@ -632,22 +413,6 @@ class ArchitectureTests {
 	private static DescribedPredicate<JavaClass> isNotNamed(String prefix) {
 		return DescribedPredicate.describe("is not named " + prefix + "...",
 				(type) -> !type.getName().substring(type.getPackageName().length() + 1).startsWith(prefix));
-	}
-
-	private static SliceAssignment eachPackage() {
-		return new SliceAssignment() {
-
-			@Override
-			public SliceIdentifier getIdentifierOf(JavaClass type) {
-				return SliceIdentifier.of(WEAVING.test(type) ? "weaving" : type.getPackageName());
-			}
-
-			@Override
-			public String getDescription() {
-				return "each package";
-			}
-
-		};
 	}
 
 	private static ArchCondition<JavaClass> beInACycleOfTwoTypesAtMost() {

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.Test;
-import org.lockspring.autoconfigure.internal.LockBackendType;
+import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.testing.Manual;
 
 import org.springframework.util.ClassUtils;

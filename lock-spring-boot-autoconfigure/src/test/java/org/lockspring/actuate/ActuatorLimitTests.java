@@ -19,7 +19,6 @@ import org.lockspring.LockRun;
 import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.assumption.UnmetAssumptions;
-import org.lockspring.assumption.internal.StoreProbe;
 import org.lockspring.backend.Assumption;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LockBackends;
@@ -139,8 +138,8 @@ class ActuatorLimitTests {
 		Map<String, ?> five = this.endpoint.find(USER, 5, "assumptions");
 		assertLength(five, 5, "assumptions");
 		assertThat(five.get("total")).isEqualTo(this.assumptions.latest().size());
-		Map<String, Object> details = new LockHealthIndicator(this.template,
-				new StoreProbe(this.backends, this.settings), this.assumptions, List::of)
+		Map<String, Object> details = new LockHealthIndicator(this.template, this.backends, this.settings,
+				this.assumptions, List::of)
 			.health()
 			.getDetails();
 		assertLength(details, 100, "unmetAssumptions");

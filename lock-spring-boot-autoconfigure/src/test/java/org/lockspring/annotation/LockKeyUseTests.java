@@ -106,8 +106,10 @@ class LockKeyUseTests {
 	void unknownPlaceholderStopsTheApplicationWithoutBoot() {
 		try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
 			context.registerBean(Configured.class);
+			Reporter reporter = new Reporter();
+			context.registerBean(Reporter.class, () -> reporter);
 			context.registerBean(DistributedLockBeanPostProcessor.class,
-					() -> new DistributedLockBeanPostProcessor(AdviceMode.PROXY, new Reporter()));
+					() -> new DistributedLockBeanPostProcessor(AdviceMode.PROXY, reporter));
 			context.registerBean(LockDefinitionValidator.class);
 			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(context::refresh)
 				.withMessageContaining("${app.");

@@ -5,7 +5,6 @@ import java.util.function.Supplier;
 
 import org.lockspring.actuate.LockHealthIndicator;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.assumption.internal.StoreProbe;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
@@ -38,7 +37,7 @@ class HealthConfiguration implements AopInfrastructureBean {
 			LockAssumptions assumptions, ObjectProvider<FencingGuard> guards, LockProperties properties) {
 		Supplier<List<FencingGuard>> claiming = () -> properties.fencing().claimOnAcquire()
 				? guards.orderedStream().toList() : List.of();
-		return new LockHealthIndicator(template, new StoreProbe(backends, settings), assumptions, claiming);
+		return new LockHealthIndicator(template, backends, settings, assumptions, claiming);
 	}
 
 }

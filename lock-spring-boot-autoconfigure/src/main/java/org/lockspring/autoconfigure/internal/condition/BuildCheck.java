@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 
 import org.lockspring.InvalidLockDefinitionException;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;

@@ -2,8 +2,6 @@ package org.lockspring.autoconfigure.internal.condition;
 
 import java.util.List;
 
-import org.lockspring.autoconfigure.internal.LockBackendType;
-
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 

@@ -7,7 +7,6 @@ import java.util.Objects;
 import javax.lang.model.element.Modifier;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aot.generate.GeneratedMethod;

@@ -5,8 +5,6 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-import org.lockspring.autoconfigure.internal.LockBackendType;
-
 import org.springframework.context.annotation.Conditional;
 
 /** Matches if a property names a backend, in any spelling that Spring Boot binds. */

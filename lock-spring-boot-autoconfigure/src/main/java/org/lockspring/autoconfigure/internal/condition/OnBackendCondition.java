@@ -1,7 +1,5 @@
 package org.lockspring.autoconfigure.internal.condition;
 
-import org.lockspring.autoconfigure.internal.LockBackendType;
-
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;

@@ -1,7 +1,6 @@
 package org.lockspring.autoconfigure.internal.condition;
 
 import org.lockspring.LockMode;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;

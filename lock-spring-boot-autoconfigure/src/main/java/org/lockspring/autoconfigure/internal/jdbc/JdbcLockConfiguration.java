@@ -5,12 +5,12 @@ import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 
 import org.lockspring.autoconfigure.LockDataSource;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.check.LockStartCheck;
 import org.lockspring.autoconfigure.internal.check.RequiredTables;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
+import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.autoconfigure.internal.condition.OnModeOutsideMongo;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.internal.CallerContext;

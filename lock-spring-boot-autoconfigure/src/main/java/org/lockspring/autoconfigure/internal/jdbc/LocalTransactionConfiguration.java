@@ -4,10 +4,10 @@ import java.lang.reflect.Method;
 import java.util.Collections;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
+import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.autoconfigure.internal.condition.OnGuardedDataSource;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.internal.hook.LocalTransactions;

@@ -7,12 +7,12 @@ import javax.sql.DataSource;
 
 import org.lockspring.LockMode;
 import org.lockspring.assumption.LockAssumptions;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 import org.lockspring.autoconfigure.internal.check.TransactionLockCheck;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
+import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.internal.report.Reporter;

@@ -2,10 +2,10 @@ package org.lockspring.autoconfigure.internal.store;
 
 import javax.sql.DataSource;
 
-import org.lockspring.autoconfigure.internal.LockBackendType;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
+import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.mongodb.MongoLockBackend;
 

@@ -13,11 +13,11 @@ import org.apache.zookeeper.data.ACL;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.autoconfigure.ZooKeeperConnectionDetails;
 import org.lockspring.autoconfigure.internal.Addresses;
-import org.lockspring.autoconfigure.internal.LockBackendType;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnText;
+import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.zookeeper.ZooKeeperLockBackend;
 
 import org.springframework.aop.framework.AopInfrastructureBean;

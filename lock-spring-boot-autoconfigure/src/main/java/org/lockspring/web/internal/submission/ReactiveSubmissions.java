@@ -52,7 +52,7 @@ public final class ReactiveSubmissions {
 	 * Describe a call, as {@link Submission#current} does outside of WebFlux.
 	 * @param compared whether the content is compared. If not, the body stays unread
 	 */
-	public static Mono<Submission> of(GuardedMethod method, @Nullable Object[] args, boolean compared) {
+	static Mono<Submission> of(GuardedMethod method, @Nullable Object[] args, boolean compared) {
 		return Mono.deferContextual((context) -> {
 			ServerWebExchange exchange = context.getOrDefault(ReactiveSubmissions.class, null);
 			if (exchange == null) {
