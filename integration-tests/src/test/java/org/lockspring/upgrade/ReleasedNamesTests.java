@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.Tag;
@@ -32,29 +32,23 @@ import static org.awaitility.Awaitility.await;
 @Tag("releases")
 class ReleasedNamesTests {
 
-	/** Each has its replacement in the changelog. */
-	private static final Pattern REMOVED_PROPERTIES = Pattern.compile("""
-			lock\\.( (jdbc|fencing\\.jdbc|once)\\.(schema|platform|initialize-schema|continue-on-error)
-			| annotation\\.self-invocation
-			| duplicates\\.(compare-arguments|reject-unknown-holders)
-			| intended\\.(keys-in-both-modes|properties|unprotected)
-			| leader\\.check-listeners )""", Pattern.COMMENTS);
+	private static final Predicate<JsonNode> REMOVED = (
+			property) -> property.at("/deprecation/level").asString("").equals("error");
 
 	@Test
-	void propertiesKeepTheirNamesAndDefaults() throws IOException {
-		Map<String, String> released = defaults(Release.jar());
-		released.keySet().removeIf(REMOVED_PROPERTIES.asMatchPredicate());
+	void propertiesKeepTheirNamesAndDefaultsUnlessMarkedAsRemoved() throws IOException {
+		Map<String, String> released = defaults(Release.jar(), REMOVED.negate());
+		released.keySet().removeAll(defaults(Release.CURRENT, REMOVED).keySet());
 		assertThat(released).containsEntry("lock.ttl", "30s");
-		assertThat(defaults(Release.CURRENT)).containsAllEntriesOf(released);
+		assertThat(defaults(Release.CURRENT, REMOVED.negate())).containsAllEntriesOf(released);
 	}
 
-	/** The metadata still lists a removed property, with the level {@code error}. */
-	private static Map<String, String> defaults(Path library) throws IOException {
+	private static Map<String, String> defaults(Path library, Predicate<JsonNode> filter) throws IOException {
 		return JsonMapper.shared()
 			.readTree(Release.read(library, "META-INF/spring-configuration-metadata.json"))
 			.get("properties")
 			.valueStream()
-			.filter((property) -> !property.at("/deprecation/level").asString("").equals("error"))
+			.filter(filter)
 			.collect(Collectors.toMap((property) -> property.get("name").asString(),
 					(property) -> property.path("defaultValue").asString(""), (first, second) -> first, TreeMap::new));
 	}
