@@ -73,7 +73,7 @@ class MigrationTablesTests {
 			`KeepAliveLockProvider` = #toolsOfShedLockWork
 			`LockingTaskExecutor` = #toolsOfShedLockWork
 			`usingDbTime()` = jdbc.JdbcClockTests#clockOfTheApplicationDoesNotMatterOnPostgres
-			the time of the last run = once.JobLifeTests#newJobBeginsAtOnceUnlessItWaitsForTheNextTick
+			the time of the last run = once.internal.JobLifeTests#newJobBeginsAtOnceUnlessItWaitsForTheNextTick
 			the registry's time to live = integration.IntegrationLockRegistryTests#lockHasTheTtlOfTheRegistryOrItsOwn
 			`setRenewalTaskScheduler` = #lockOfAnEndedThreadIsStillRenewed
 			`LockRegistryLeaderInitiator` = integration.IntegrationComponentsTests#leaderLeadsUntilItsInstanceEnds

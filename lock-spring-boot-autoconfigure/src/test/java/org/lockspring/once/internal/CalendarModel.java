@@ -26,7 +26,7 @@ import org.lockspring.once.RunPeriod;
  * The life of an application with one job on a virtual calendar: deployments that change
  * the schedule and the zone one instance at a time, outages, failures, skewed clocks, and
  * instances that poll or call only at their ticks. It begins as a new job, or with the
- * rows of an earlier release.
+ * rows without a zone.
  */
 final class CalendarModel {
 

@@ -102,7 +102,7 @@ class CalendarModelTests {
 
 	@Test
 	@Tag("slow")
-	void modelFindsThatRowsOfTheEarlierReleaseAreIgnored() {
+	void modelFindsThatRowsWithoutAZoneAreIgnored() {
 		assertThat(firstViolation((time) -> new VirtualRuns(time) {
 
 			@Override

@@ -115,8 +115,7 @@ class JobLifeTests {
 			2026-10-25T01:05 | 2026-10-26T01:05 | 0 5 2 * * *  | Europe/Berlin | 2026-10-25T12:00 | 2026-10-26T01:30
 			2026-03-28T01:05 | 2026-03-30T00:05 | 0 5 2 * * *  | Europe/Berlin | 2026-03-28T12:00 | 2026-03-29T01:00
 			""")
-	void rowOfTheEarlierReleaseCounts(String begin, String end, String once, String zone, String start,
-			String nextRun) {
+	void rowWithoutAZoneCounts(String begin, String end, String once, String zone, String start, String nextRun) {
 		this.store.add(new LockRun("jobs:{job}", time(begin).toString(), time(end), Outcome.COMMITTED, "old",
 				time(begin), Duration.ZERO));
 		OnceJob job = job(once, zone);

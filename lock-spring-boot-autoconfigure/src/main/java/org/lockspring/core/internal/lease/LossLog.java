@@ -9,7 +9,7 @@ import org.apache.commons.logging.LogFactory;
 /** Logs each lost lease, unless there are so many that they would flood the log. */
 public final class LossLog {
 
-	/** Applications select these messages by their released category. */
+	/** The manual names this category for lost locks. */
 	private static final Log logger = LogFactory.getLog("org.lockspring.core.LockedSection");
 
 	private static final int LIMIT = 10;

@@ -26,7 +26,8 @@ public final class Rules {
 	/**
 	 * Create the rules of a process.
 	 * @param limits how long the process may keep a lock among its own callers
-	 * @param identities creates a unique owner for a reservation, or a token of a batch
+	 * @param identities creates a unique owner for an entry, a reservation, or a token of
+	 * a batch
 	 * @param holders tells whom an owner names, given the time that its entry has left
 	 * @param random returns numbers from 0 to 1
 	 * @param batches whether the store issues several tokens with one request
