@@ -48,7 +48,7 @@ public enum DurationScale {
 	 * Report a duration that is probably in the wrong unit.
 	 * @param subject the attribute or the property
 	 * @param text its value, with its placeholders resolved
-	 * @param mistakes receives the report
+	 * @param reporter receives the report
 	 */
 	public void check(String subject, String text, Reporter reporter) {
 		Matcher matcher = NUMBER.matcher(text);

@@ -27,10 +27,10 @@ public final class DetachedEntityCheck {
 	}
 
 	/**
-	 * As {@link #check(String, List)}, but reports a suspected mistake.
+	 * Report a locked method that receives an entity without a version.
 	 * @param method the locked method, as the message names it
 	 * @param parameters the types of its parameters
-	 * @param mistakes receives the report
+	 * @param reporter receives the report
 	 */
 	public static void check(String method, List<ResolvableType> parameters, Reporter reporter) {
 		parameters.stream()
