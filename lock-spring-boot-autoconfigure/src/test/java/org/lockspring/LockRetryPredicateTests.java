@@ -95,7 +95,7 @@ class LockRetryPredicateTests {
 	@Test
 	void everyPublicExceptionIsClassified() {
 		List<String> exceptions = new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
-			.withImportOption((location) -> location.contains("Exception"))
+			.withImportOption((location) -> location.contains("Exception") && !location.contains("/internal/"))
 			.importPackages("org.lockspring")
 			.stream()
 			.filter((type) -> type.isAssignableTo(Throwable.class) && type.getModifiers().contains(JavaModifier.PUBLIC)

@@ -35,7 +35,6 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -98,9 +97,7 @@ final class JournalEntry implements AutoCloseable {
 		// The fence learns from the first call of a method, and this is another method
 		// now
 		Object fence = this.instance.get(TransactionFence.class);
-		// The releases have no planner
-		Object planner = (ReflectionUtils.findField(TransactionFence.class, "planner") != null)
-				? ReflectionTestUtils.getField(fence, "planner") : fence;
+		Object planner = ReflectionTestUtils.getField(fence, "planner");
 		((Map<?, ?>) ReflectionTestUtils.getField(planner, "sufficient")).clear();
 		if (this.program.has(Entry.ONCE)) {
 			this.instance.transaction(Propagation.REQUIRED)

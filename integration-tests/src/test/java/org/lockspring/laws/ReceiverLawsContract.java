@@ -73,8 +73,8 @@ abstract class ReceiverLawsContract {
 	void transactionBackendWorksWithoutTheTableAndChecksSendersOnceItExists(CapturedOutput output) {
 		try (ReactiveDatabase database = new ReactiveDatabase(database())) {
 			database.jdbc().execute("ALTER TABLE lock_fence RENAME TO hidden");
-			ApplicationContext receiver = database.start((context) -> {
-			}, ReceiverPrograms.JDBC, "lock.correctness.backend=transaction", "lock.tables.initialize=never");
+			ApplicationContext receiver = database.start(OwnTables.only("lock")::initialize, ReceiverPrograms.JDBC,
+					"lock.correctness.backend=transaction");
 			Supplier<String> locked = () -> receiver.getBean(LockTemplate.class)
 				.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS), LockLease::key);
 			LongFunction<String> send = (token) -> receiver.getBean(TransactionTemplate.class)

@@ -89,7 +89,7 @@ class ManyKeysTests {
 					(lease) -> null);
 		}
 		Object store = backend;
-		await().untilAsserted(() -> assertThat(map(template.sections().engine().coordinator(), "lines")).isEmpty());
+		await().untilAsserted(() -> assertThat(map(template.sections().engine().coordinator(), "machines")).isEmpty());
 		if (connections == null) {
 			assertThat(map(store, "entries")).isEmpty();
 		}
