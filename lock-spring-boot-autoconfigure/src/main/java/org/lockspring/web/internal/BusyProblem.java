@@ -4,13 +4,13 @@ import org.springframework.http.HttpStatus;
 import org.springframework.http.ProblemDetail;
 
 /** The problem detail of a busy lock. */
-public final class BusyProblem {
+final class BusyProblem {
 
 	private BusyProblem() {
 	}
 
 	/** Return the problem with a text for the end user. */
-	public static ProblemDetail of(String detail) {
+	static ProblemDetail of(String detail) {
 		ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatus.CONFLICT, detail);
 		problem.setTitle("Resource busy");
 		return problem;

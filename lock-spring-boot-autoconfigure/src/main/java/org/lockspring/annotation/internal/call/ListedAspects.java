@@ -20,7 +20,7 @@ import org.springframework.util.function.ThrowingSupplier;
  * The aspects that {@code aop.xml} lists for load-time weaving. Unlike around advice,
  * before advice leaves no trace in the structure of a woven class.
  */
-public final class ListedAspects {
+final class ListedAspects {
 
 	private ListedAspects() {
 	}
@@ -29,7 +29,7 @@ public final class ListedAspects {
 	 * Return the application's aspects that have before advice, unless a declaration
 	 * names them in front of the lock's aspect.
 	 */
-	public static List<String> withUnorderedBeforeAdvice(ClassLoader loader) {
+	static List<String> withUnorderedBeforeAdvice(ClassLoader loader) {
 		List<Definition> files = Collections
 			.list(ThrowingSupplier.of(() -> loader.getResources("META-INF/aop.xml")).get())
 			.stream()

@@ -58,7 +58,7 @@ public final class LockInterceptor implements MethodInterceptor {
 			CallSource source, Reporter reporter) {
 		this.methods = new LockedMethods(beanFactory, mode, guards, reporter);
 		this.beans = new LockBeans(beanFactory, source, reporter);
-		this.innerAdvice = new InnerAdviceCheck(beanFactory, this.beans);
+		this.innerAdvice = new InnerAdviceCheck(this.beans);
 		this.suspension = new CallerSuspension(beanFactory, mode);
 		this.paths = (method) -> CallPath.DIRECT;
 		this.position = null;

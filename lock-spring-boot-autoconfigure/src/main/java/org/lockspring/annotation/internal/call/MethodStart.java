@@ -10,7 +10,7 @@ import org.lockspring.internal.ManagedLease;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** Tells whether a call has come through the advice between its lock and its method. */
-public final class MethodStart {
+final class MethodStart {
 
 	private static final String ATTRIBUTE = MethodStart.class.getName();
 
@@ -24,7 +24,7 @@ public final class MethodStart {
 	}
 
 	/** Begin to watch a call. */
-	public static MethodStart begin(MethodInvocation invocation, CallPath path) {
+	static MethodStart begin(MethodInvocation invocation, CallPath path) {
 		if (path.start() == null) {
 			return CERTAIN;
 		}
@@ -39,13 +39,13 @@ public final class MethodStart {
 	}
 
 	/** Note that a call has passed its last advice. */
-	public static void reached(ProxyMethodInvocation invocation) {
+	static void reached(ProxyMethodInvocation invocation) {
 		if (invocation.getUserAttribute(ATTRIBUTE) instanceof MethodStart start) {
 			start.started = true;
 		}
 	}
 
-	public boolean hasStarted() {
+	boolean hasStarted() {
 		return this.started;
 	}
 
@@ -53,7 +53,7 @@ public final class MethodStart {
 	 * Called inside the critical section.
 	 * @return to run at its end, on any thread: gives up the minHold of a denied call
 	 */
-	public Runnable watch(List<LockRequest> requests) {
+	Runnable watch(List<LockRequest> requests) {
 		if (this.started) {
 			return () -> {
 			};

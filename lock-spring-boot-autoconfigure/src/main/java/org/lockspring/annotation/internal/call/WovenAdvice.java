@@ -15,7 +15,7 @@ import org.springframework.util.ClassUtils;
  * The around advice that AspectJ has woven into a method. Each one has a synthetic method
  * {@code name_aroundBodyN} for what it surrounds.
  */
-public final class WovenAdvice {
+final class WovenAdvice {
 
 	/** The optional aspect of Spring, and the annotations that it applies. */
 	private static final Map<String, String> TRANSACTION_ASPECTS = Map.of(
@@ -30,7 +30,7 @@ public final class WovenAdvice {
 	 * Return whether around advice lies between the lock and a method, other than that of
 	 * its transaction. Must be called inside the lock's advice.
 	 */
-	public static boolean isInsideLock(LockedMethod locked) {
+	static boolean isInsideLock(LockedMethod locked) {
 		Method method = locked.method();
 		Pattern body = Pattern.compile(Pattern.quote(method.getName()) + "_aroundBody\\d+");
 		long all = Stream.of(method.getDeclaringClass().getDeclaredMethods())
@@ -60,7 +60,7 @@ public final class WovenAdvice {
 	/**
 	 * Return whether a proxy begins the method's transaction, so the library only joins.
 	 */
-	public static boolean hasTransactionOfProxy(LockedMethod method) {
+	static boolean hasTransactionOfProxy(LockedMethod method) {
 		return TRANSACTION_ASPECTS.keySet().stream().anyMatch(method::isAnnotatedWith)
 				&& !mayHaveTransactionAspect(method);
 	}

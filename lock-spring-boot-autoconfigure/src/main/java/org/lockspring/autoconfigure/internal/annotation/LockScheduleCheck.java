@@ -33,13 +33,13 @@ import org.springframework.scheduling.config.TaskSchedulerRouter;
  * Warns about scheduled methods that can occupy all threads of the scheduler while they
  * wait for their locks, so that no other scheduled method runs.
  */
-public final class LockScheduleCheck {
+final class LockScheduleCheck {
 
 	private LockScheduleCheck() {
 	}
 
 	/** Report the methods if they can occupy the whole scheduler. */
-	public static void check(ListableBeanFactory beanFactory, Stream<LockedMethod> methods, Reporter reporter) {
+	static void check(ListableBeanFactory beanFactory, Stream<LockedMethod> methods, Reporter reporter) {
 		List<LockedMethod> waiting = methods.filter(LockScheduleCheck::waitsOnScheduler).toList();
 		if (waiting.isEmpty() || beanFactory.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false,
 				false).length == 0) {

@@ -28,13 +28,13 @@ import org.springframework.util.ReflectionUtils;
  * @param calls the calls in the class of the bean, or in one of its supertypes
  * @param locked the locked methods of the bean, by their names in {@code calls}
  */
-public record SelfInvocationCheck(SelfCalls calls, Map<String, LockedMethod> locked) {
+record SelfInvocationCheck(SelfCalls calls, Map<String, LockedMethod> locked) {
 
 	private static final String REMEDY = "Move the method to another bean, use LockTemplate, or set "
 			+ "lock.annotation.mode=aspectj and weave the class";
 
 	/** Return a report for each call that bypasses one of the locks of a bean. */
-	public static Stream<Report> check(List<LockedMethod> methods) {
+	static Stream<Report> check(List<LockedMethod> methods) {
 		Class<?> type = methods.get(0).type();
 		Map<String, LockedMethod> locked = new HashMap<>();
 		ReflectionUtils.doWithMethods(type,

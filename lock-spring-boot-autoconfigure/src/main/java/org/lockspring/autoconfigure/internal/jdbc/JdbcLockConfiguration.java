@@ -19,7 +19,6 @@ import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -57,7 +56,7 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
 			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables,
-			ObjectProvider<CallerContext> contexts, DerivedPools copies, BeanFactory beanFactory, Reporter reporter) {
+			ObjectProvider<CallerContext> contexts, DerivedPools copies, Reporter reporter) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
 		LockPools derived = new LockPools(copies,

@@ -40,7 +40,7 @@ import org.springframework.util.function.SingletonSupplier;
  * @param named whether a property names the backend. If it is only the fallback, the
  * application may never use it
  */
-public record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Duration timeout,
+record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Duration timeout,
 		ObjectProvider<CallerContext> contexts, Reporter reporter, boolean named) implements UnaryOperator<DataSource> {
 
 	private static final Log logger = LogFactory.getLog(LockPools.class);
