@@ -19,6 +19,11 @@ public enum LeaseEvent {
 	ACQUIRED,
 
 	/**
+	 * The holder has ended the open transaction of an older holder.
+	 */
+	TOOK_OVER,
+
+	/**
 	 * The caller does not get the lock, because the lock was busy for the wait time.
 	 */
 	BUSY,

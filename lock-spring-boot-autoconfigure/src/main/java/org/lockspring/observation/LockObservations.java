@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.internal.report.TerminationObserver;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -50,7 +49,7 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 	}
 
 	/** One caller and its lease. Several threads may report events at once. */
-	private final class ObservedLease implements Consumer<LeaseEvent>, TerminationObserver {
+	private final class ObservedLease implements Consumer<LeaseEvent> {
 
 		private final LockRequest request;
 
@@ -89,6 +88,7 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 					this.current = start("lock.hold", this.parent);
 				}
 				case HANDED_OVER -> observed.event(HAND_OVER);
+				case TOOK_OVER -> observed.event(TERMINATION);
 				case TOKEN_UNUSED -> observed.event(UNUSED_TOKEN);
 				case RENEWING -> this.renewal = (this.renewal != null) ? this.renewal : start("lock.renew", observed);
 				case RENEWED, NOT_RENEWED -> endRenewal(event);
@@ -98,13 +98,6 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 					endRenewal(event);
 					stop(observed, event);
 				}
-			}
-		}
-
-		@Override
-		public synchronized void endedStaleTransaction() {
-			if (this.current != null) {
-				this.current.event(TERMINATION);
 			}
 		}
 

@@ -50,7 +50,7 @@ import org.lockspring.core.OnUnavailable;
 import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
-import org.lockspring.internal.report.TerminationObserver;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.redis.RedisLockBackend;
 import org.lockspring.testing.LongTtl;
@@ -362,7 +362,7 @@ class LockObservationsTests {
 		renewalsAndHandOversAreCounted();
 		this.locks.execute(CORRECT, LockLease::isValid);
 		this.locks.execute(CORRECT, (lease) -> {
-			((TerminationObserver) lease).endedStaleTransaction();
+			ManagedLease.of(lease).endedStaleTransaction();
 			return null;
 		});
 		String page = page();

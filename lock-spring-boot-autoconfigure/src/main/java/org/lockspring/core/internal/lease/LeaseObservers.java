@@ -12,13 +12,12 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
-import org.lockspring.internal.report.TerminationObserver;
 
 /**
  * Finds the participants that observe a lease. An observer that fails does not affect the
  * lock.
  */
-public final class LeaseObservers implements Consumer<LeaseEvent>, TerminationObserver {
+public final class LeaseObservers implements Consumer<LeaseEvent> {
 
 	private static final Log logger = LogFactory.getLog(LeaseObservers.class);
 
@@ -54,15 +53,6 @@ public final class LeaseObservers implements Consumer<LeaseEvent>, TerminationOb
 	public void accept(LeaseEvent event) {
 		for (Consumer<LeaseEvent> observer : this.observers) {
 			run(() -> observer.accept(event));
-		}
-	}
-
-	@Override
-	public void endedStaleTransaction() {
-		for (Consumer<LeaseEvent> observer : this.observers) {
-			if (observer instanceof TerminationObserver interested) {
-				run(interested::endedStaleTransaction);
-			}
 		}
 	}
 

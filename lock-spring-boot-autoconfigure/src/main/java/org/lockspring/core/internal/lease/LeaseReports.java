@@ -24,10 +24,6 @@ public final class LeaseReports {
 		this.observer = observer;
 	}
 
-	Consumer<LeaseEvent> observer() {
-		return this.observer;
-	}
-
 	/** Keep an event until the next {@link #deliver()}. */
 	public void add(LeaseEvent event) {
 		this.pending.add(event);
