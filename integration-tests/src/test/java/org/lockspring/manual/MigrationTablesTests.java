@@ -98,7 +98,7 @@ class MigrationTablesTests {
 			`getPermitExpirableSemaphore = core.PermitsTests#callersOfTwoInstancesUseAllPermitsAndNeverMore
 			`getReadWriteLock = SharedLockContract#readersHoldTheLockTogetherAndNeverBesideAWriter
 			`getFairLock = core.LockQueueTests#waitersAreServedInTheOrderTheyCameAndOnlyTheirFirstAsksTheStore
-			`RedissonRedLock` = autoconfigure.RedlockConfigurationTests#servesTheModesThatNameIt
+			`RedissonRedLock` = autoconfigure.internal.store.RedlockConfigurationTests#servesTheModesThatNameIt
 			`if (lock.isHeldByCurrentThread()) = composition.LostUnlockTests#recipeOfTheGuideLeavesNothingBehind
 			`isHeldByCurrentThread()` = #stateOfALockCanBeRead
 			`isLocked()` = #stateOfALockCanBeRead
