@@ -14,6 +14,8 @@
 	<properties>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.deploy.skip>true</maven.deploy.skip>
+		<!-- The fast tests are few, and a third JVM would spend its time loading classes -->
+		<forkCount>2</forkCount>
 	</properties>
 
 	<build>
@@ -47,6 +49,13 @@
 	</build>
 
 	<profiles>
+		<profile>
+			<id>all</id>
+			<properties>
+				<!-- As in the parent, whose profile the property above would override -->
+				<forkCount>5</forkCount>
+			</properties>
+		</profile>
 		<profile>
 			<!-- Outside a profile, Maven would download these even for a build that skips the tests -->
 			<id>tests</id>
