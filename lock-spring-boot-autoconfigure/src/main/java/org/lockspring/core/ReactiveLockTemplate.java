@@ -24,8 +24,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * Runs reactive chains under a lock. Each subscription acquires the lock for itself. It
  * releases the lock when it completes, fails, or is cancelled, and signals its end after
  * the release. The thread of the subscriber is never blocked. Inside an R2DBC
- * transaction, the lock is {@linkplain ReactiveParticipant kept} until the transaction
- * ends.
+ * transaction, the lock is kept until the transaction ends.
  * <p>
  * If Reactor is on the class path, the auto-configuration provides this class as a bean.
  * The backend {@code transaction} has no reactive locks: with that backend, a request in

@@ -92,7 +92,6 @@ public final class ReactiveSenderLocks implements AopInfrastructureBean {
 	 * Return whether the locks of a chain are bound to every thread that runs a part of
 	 * it, so that blocking transactions are fenced there.
 	 * @return whether the application has enabled the propagation of contexts
-	 * @see ReactiveLeaseAccessor
 	 */
 	public boolean reachBlockingCode() {
 		SenderLease probe = new SenderLease("probe", "probe", new FencingToken(1, ""), List.of(), new Reporter());

@@ -2,7 +2,8 @@ package org.lockspring.fencing.internal;
 
 /**
  * Names the resource under which the guards of a database
- * {@linkplain FencingGuard#recordCommit record the commit} of an inner transaction.
+ * {@linkplain org.lockspring.fencing.FencingGuard#recordCommit record the commit} of an
+ * inner transaction.
  *
  * @since 0.1.0
  */

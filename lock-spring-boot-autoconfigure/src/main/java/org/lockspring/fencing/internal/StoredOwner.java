@@ -7,9 +7,10 @@ import java.util.HexFormat;
 import org.springframework.util.function.ThrowingSupplier;
 
 /**
- * The forms in which a table stores the {@linkplain FencingToken#owner() owner} of a
- * lock: its text, or a digest if the column cannot hold the text. Both forms identify the
- * same acquisition. A guard of your own can use them for a narrow column.
+ * The forms in which a table stores the
+ * {@linkplain org.lockspring.fencing.FencingToken#owner() owner} of a lock: its text, or
+ * a digest if the column cannot hold the text. Both forms identify the same acquisition.
+ * A guard of your own can use them for a narrow column.
  *
  * @since 0.1.0
  */
