@@ -1,5 +1,5 @@
 /**
- * What the stores share: stored names, and locks with entries in two places.
+ * The code that the stores share: stored names, and locks with entries in two places.
  */
 @NullMarked
 package org.lockspring.backend.internal;

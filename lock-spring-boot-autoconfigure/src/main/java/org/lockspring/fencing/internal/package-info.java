@@ -1,5 +1,5 @@
 /**
- * What the fences share: the limits of tokens, stored owners and conflicts.
+ * The code that the fences share: the limits of tokens, stored owners and conflicts.
  */
 @NullMarked
 package org.lockspring.fencing.internal;

@@ -7,7 +7,7 @@ import java.util.WeakHashMap;
 
 import org.lockspring.internal.report.Reporter;
 
-/** What the {@linkplain ListenerGuard guards} of a container's consumers share. */
+/** The state that the {@linkplain ListenerGuard guards} of one container share. */
 public final class ContainerGuard {
 
 	private final String sources;

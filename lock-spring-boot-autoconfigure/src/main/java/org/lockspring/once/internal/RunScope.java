@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.once.RunPeriod;
 
 /**
- * What the {@code once} methods on a thread are doing. A nested call inherits the part
- * that it does not replace.
+ * The state of the {@code once} methods on a thread. A nested call inherits the part that
+ * it does not replace.
  *
  * @param period the period that the innermost periodic method serves
  * @param method names the innermost method whose commit will record its work as done

@@ -1,6 +1,6 @@
 package org.lockspring.transaction.internal;
 
-/** What a transaction does in order to write under a {@link BorrowedClaim}. */
+/** The steps that let a transaction write under a {@link BorrowedClaim}. */
 @FunctionalInterface
 public interface LoanChecks {
 

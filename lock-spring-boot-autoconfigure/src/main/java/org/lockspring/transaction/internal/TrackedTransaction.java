@@ -60,7 +60,7 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	/** {@code null} unless a successor may end the transaction. */
 	private @Nullable TerminationState terminable;
 
-	/** What has stayed bound during a call that must not join this transaction. */
+	/** The resources that stay bound during a call that must not join. */
 	private List<Object> callerResources = List.of();
 
 	TrackedTransaction(@Nullable TransactionStatus status, @Nullable TrackedTransaction outer,

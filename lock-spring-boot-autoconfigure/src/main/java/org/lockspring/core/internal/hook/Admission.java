@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingGuard;
 
 /**
- * What participants have to know of the call whose leases they admit.
+ * Describes a call to the participants that admit its leases.
  *
  * @param afterAdvice collects the work that has to follow the application's advice
  * between the leases and the method, because that advice may choose the database;

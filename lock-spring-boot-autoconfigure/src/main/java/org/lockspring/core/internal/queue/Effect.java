@@ -11,7 +11,7 @@ import org.lockspring.backend.LockBackend.Subscription;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 
-/** What a {@link LockStateMachine} wants to be done. */
+/** An action that a {@link LockStateMachine} requests. */
 public sealed interface Effect {
 
 	/**

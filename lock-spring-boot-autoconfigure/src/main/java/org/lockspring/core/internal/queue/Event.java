@@ -9,7 +9,7 @@ import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 
-/** What has happened to a {@link LockStateMachine}. */
+/** An input of a {@link LockStateMachine}. */
 public sealed interface Event {
 
 	/** A caller wants the lock. */
