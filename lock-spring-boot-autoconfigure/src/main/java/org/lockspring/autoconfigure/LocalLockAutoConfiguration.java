@@ -40,7 +40,7 @@ public final class LocalLockAutoConfiguration implements AopInfrastructureBean {
 
 	@Bean
 	LockBackends distributedLockLocalBackends(MemoryLockBackend memory, Reporter reporter) {
-		reporter.suspect(Risk.LOCKS_DISABLED, "lock.enabled is false",
+		reporter.warn(Risk.LOCKS_DISABLED, "lock.enabled is false",
 				"locks exist only in the memory of this process, and transactions are not fenced. Other instances "
 						+ "can run the same code at the same time",
 				"Use this only for local development");

@@ -23,7 +23,7 @@ final class RedisMemory {
 		if (retention.compareTo(SHORT_RETENTION) > 0 && info.stringPropertyNames()
 			.stream()
 			.anyMatch((name) -> name.endsWith(USED) && isNearlyFull(info, name.replace(USED, "")))) {
-			reporter.suspect(Risk.REDIS_MEMORY, "Redis",
+			reporter.warn(Risk.REDIS_MEMORY, "Redis",
 					("it uses over three quarters of its memory, and each CORRECTNESS key leaves a counter there for %d h. "
 							+ "A full Redis refuses locks, or evicts other keys")
 						.formatted(retention.toHours()),

@@ -26,8 +26,8 @@ class LockMistakesTests {
 	void mistakeIsLoggedOnceAndListedWithTheAssumptions(CapturedOutput output) {
 		this.runner.withPropertyValues("lock.correctness.unmet-assumptions=fail").run((context) -> {
 			LockMistakes mistakes = LockMistakes.of(context);
-			mistakes.reporter().report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
-			mistakes.reporter().report(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+			mistakes.reporter().refuse(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+			mistakes.reporter().refuse(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
 			assertThat(output.getAll()).containsOnlyOnce("Orders#ship key: it is a constant. Write #id");
 			LockAssumptions assumptions = context.getBean(LockAssumptions.class);
 			assertThat(assumptions.latest()).singleElement().satisfies((entry) -> {
@@ -45,7 +45,7 @@ class LockMistakesTests {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
 					.isThrownBy(() -> LockMistakes.of(context)
 						.reporter()
-						.report(Risk.CONSTANT_KEY, "lock.ttl", "it has no unit", "Write 30s"))
+						.refuse(Risk.CONSTANT_KEY, "lock.ttl", "it has no unit", "Write 30s"))
 					.withMessageStartingWith("lock.ttl: it has no unit. Write 30s");
 			}
 		});
@@ -57,7 +57,7 @@ class LockMistakesTests {
 		for (int i = 0; i < 1100; i++) {
 			String subject = "key " + i;
 			assertThatExceptionOfType(InvalidLockDefinitionException.class)
-				.isThrownBy(() -> mistakes.reporter().report(Risk.CONSTANT_KEY, subject, "it is wrong", "Correct it"));
+				.isThrownBy(() -> mistakes.reporter().refuse(Risk.CONSTANT_KEY, subject, "it is wrong", "Correct it"));
 		}
 		assertThat(mistakes.list()).hasSize(1000);
 	}

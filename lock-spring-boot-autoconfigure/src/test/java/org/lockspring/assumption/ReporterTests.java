@@ -114,7 +114,7 @@ class ReporterTests {
 			assertThatExceptionOfType(InvalidLockDefinitionException.class)
 				.isThrownBy(() -> reporter.report(report, true));
 		}
-		reporter.suspect(Risk.UNUSED_TOKEN, "Orders#ship", "it is unused", "Use it");
+		reporter.warn(Risk.UNUSED_TOKEN, "Orders#ship", "it is unused", "Use it");
 
 		assertThat(reporter.reports()).hasSize(1001);
 		assertThat(output).contains("Orders#ship: it is unused");

@@ -24,7 +24,7 @@ public record LockMistakes(Reporter reporter) {
 		return new LockMistakes(application.getBean(Reporter.class));
 	}
 
-	/** Return the certain ones. */
+	/** Return the errors. */
 	public List<Result> list() {
 		return listWithSuspected().stream().filter((each) -> each.finding() == Finding.VIOLATED).toList();
 	}

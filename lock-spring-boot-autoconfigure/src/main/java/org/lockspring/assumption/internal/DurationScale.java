@@ -60,14 +60,14 @@ public enum DurationScale {
 			// Milliseconds are large and round. 3600 and 86400 are an hour and a day
 			boolean hours = number % 1800 == 0 && number % 1000 != 0;
 			if (number > 0 && (number < this.plausible || hours)) {
-				reporter.report(Risk.DURATION_UNIT, subject,
+				reporter.refuse(Risk.DURATION_UNIT, subject,
 						"\"%s\" has no unit, so it means %s milliseconds".formatted(text, number),
 						"Write \"%s%s\", or \"%1$sms\" if milliseconds are intended".formatted(number,
 								hours ? "s" : this.unit));
 			}
 		}
 		else if (this != WAIT && this != SECONDS && number >= 1 && number <= 12) {
-			reporter.report(Risk.DURATION_UNIT, subject, "the M of \"%s\" means minutes, not months".formatted(text),
+			reporter.refuse(Risk.DURATION_UNIT, subject, "the M of \"%s\" means minutes, not months".formatted(text),
 					"Write %s for months, or \"%sm\" if minutes are intended".formatted(
 							(this == PERIOD) ? "a cron expression such as \"@monthly\"" : "\"" + 30 * number + "d\"",
 							number));

@@ -8,7 +8,7 @@ import org.lockspring.backend.Assumption.Finding;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
-/** Shows mistakes among the assumptions. The finding of a suspected one is unchecked. */
+/** Shows mistakes among the assumptions. The finding of a warning is unchecked. */
 public final class ListedMistakes {
 
 	private static final int MAX_LISTED = 1000;
@@ -24,7 +24,7 @@ public final class ListedMistakes {
 			.filter((report) -> report.risk() != Risk.UNMET_ASSUMPTION)
 			.limit(MAX_LISTED)
 			.map((report) -> new Result("mistake", report.statement(),
-					report.certain() ? Finding.VIOLATED : Finding.UNCHECKED, "", Map.of(), report.choices()))
+					report.error() ? Finding.VIOLATED : Finding.UNCHECKED, "", Map.of(), report.choices()))
 			.toList();
 	}
 

@@ -1,8 +1,8 @@
 package org.lockspring.autoconfigure.internal;
 
 /**
- * What happens when a definition or a property is valid, but does not protect what its
- * author expects.
+ * The reaction to an error: a definition or a property that is valid, but does not
+ * protect what its author expects.
  *
  * @since 0.1.0
  */

@@ -116,7 +116,7 @@ public final class Places {
 		return answer instanceof Acquisition.Refused refused && !refused.reason().isRetryable();
 	}
 
-	/** Not certain, because the caller may belong to no tenant. */
+	/** A warning, because the caller may belong to no tenant. */
 	private boolean report(String caller) {
 		this.reporter.report(new Report(Risk.TENANT_NOT_PROPAGATED, false,
 				caller.isEmpty() ? "ReactiveLockTemplate" : caller,

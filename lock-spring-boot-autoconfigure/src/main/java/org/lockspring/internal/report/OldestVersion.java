@@ -34,7 +34,7 @@ public enum OldestVersion {
 		if (number.lookingAt()
 				&& Arrays.compare(new int[] { Integer.parseInt(number.group(1)), Integer.parseInt(number.group(2)) },
 						new int[] { this.major, this.minor }) < 0) {
-			reporter.suspect(Risk.OLD_SERVER, "%s %s.%s".formatted(this.product, number.group(1), number.group(2)),
+			reporter.warn(Risk.OLD_SERVER, "%s %s.%s".formatted(this.product, number.group(1), number.group(2)),
 					"the library is tested on %s and later. An older server may refuse its requests, and the guarantees are not confirmed there"
 						.formatted(this),
 					"Upgrade the server");

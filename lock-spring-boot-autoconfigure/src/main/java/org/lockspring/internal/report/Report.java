@@ -14,7 +14,8 @@ import org.springframework.util.StringUtils;
  * What a check has found. The risk, the subject and the problem identify it, so they
  * contain no argument of a call.
  *
- * @param certain {@code false} if the application may be right, so that nothing fails
+ * @param error {@code false} for a warning: no result is wrong, or the library cannot
+ * know
  * @param subject such as a method and its attribute, a transaction, or a property
  * @param problem what is wrong and its consequence, a clause without a period
  * @param remedy one or more sentences without the last period
@@ -22,14 +23,14 @@ import org.springframework.util.StringUtils;
  * @param occasion empty, or a sentence with what varies. The endpoint leaves it out,
  * because it may contain a key
  */
-public record Report(Risk risk, boolean certain, String subject, String problem, String remedy, List<String> names,
+public record Report(Risk risk, boolean error, String subject, String problem, String remedy, List<String> names,
 		String occasion) {
 
 	private static final Pattern END_OF_NAME = Pattern.compile("[(,]");
 
 	/** Create a report whose name is the first word of its subject. */
-	public Report(Risk risk, boolean certain, String subject, String problem, String remedy) {
-		this(risk, certain, subject, problem, remedy, namesOf(subject.split(" ", 2)[0]), "");
+	public Report(Risk risk, boolean error, String subject, String problem, String remedy) {
+		this(risk, error, subject, problem, remedy, namesOf(subject.split(" ", 2)[0]), "");
 	}
 
 	/**
@@ -49,15 +50,15 @@ public record Report(Risk risk, boolean certain, String subject, String problem,
 	}
 
 	public Report named(List<String> names) {
-		return new Report(this.risk, this.certain, this.subject, this.problem, this.remedy, names, this.occasion);
+		return new Report(this.risk, this.error, this.subject, this.problem, this.remedy, names, this.occasion);
 	}
 
 	public Report on(String occasion) {
-		return new Report(this.risk, this.certain, this.subject, this.problem, this.remedy, this.names, occasion);
+		return new Report(this.risk, this.error, this.subject, this.problem, this.remedy, this.names, occasion);
 	}
 
 	public Report withRemedy(String remedy) {
-		return new Report(this.risk, this.certain, this.subject, this.problem, remedy, this.names, this.occasion);
+		return new Report(this.risk, this.error, this.subject, this.problem, remedy, this.names, this.occasion);
 	}
 
 	public Report underLock(String key) {
@@ -70,8 +71,8 @@ public record Report(Risk risk, boolean certain, String subject, String problem,
 
 	/** Return the remedy, and how to declare the subject as intended. */
 	public String choices() {
-		return "%s. If this is intended, add '%s' to %s".formatted(this.remedy, this.names.get(0),
-				this.risk.property());
+		return this.remedy.contains(this.risk.property()) ? this.remedy : "%s. If this is intended, add '%s' to %s"
+			.formatted(this.remedy, this.names.get(0), this.risk.property());
 	}
 
 	/** Return the exception for a check that no declaration can turn off. */

@@ -60,12 +60,12 @@ public final class Reporter implements AopInfrastructureBean {
 	}
 
 	/** Report a certain mistake, as {@link #report(Report)} does. */
-	public void report(Risk risk, String subject, String problem, String remedy) {
+	public void refuse(Risk risk, String subject, String problem, String remedy) {
 		report(new Report(risk, true, subject, problem, remedy));
 	}
 
 	/** Report what may be a mistake, which never fails anything. */
-	public void suspect(Risk risk, String subject, String problem, String remedy) {
+	public void warn(Risk risk, String subject, String problem, String remedy) {
 		report(new Report(risk, false, subject, problem, remedy));
 	}
 
@@ -75,7 +75,7 @@ public final class Reporter implements AopInfrastructureBean {
 	 * and mistakes fail
 	 */
 	public void report(Report report) {
-		report(report, report.certain() && isFailing());
+		report(report, report.error() && isFailing());
 	}
 
 	/**
@@ -97,7 +97,7 @@ public final class Reporter implements AopInfrastructureBean {
 		}
 		if (first) {
 			logger.warn(report.message()
-					+ ((report.certain() && !isFailing()) ? ". (With lock.on-mistake=fail, this is an error.)" : ""));
+					+ ((report.error() && !isFailing()) ? ". (With lock.on-mistake=fail, this is an error.)" : ""));
 		}
 	}
 
@@ -125,7 +125,7 @@ public final class Reporter implements AopInfrastructureBean {
 	/** Return whether a report would have an effect, and so is worth a query. */
 	public boolean wants(Report report) {
 		return !isIntended(report.risk(), report.names())
-				&& ((report.certain() && isFailing()) || !this.target.knows(report));
+				&& ((report.error() && isFailing()) || !this.target.knows(report));
 	}
 
 	/** Forget a report that no longer applies, so that it is logged if it returns. */
@@ -167,7 +167,7 @@ public final class Reporter implements AopInfrastructureBean {
 	}
 
 	private static List<Object> identity(Report report) {
-		return List.of(report.risk(), report.certain(), report.subject(), report.problem());
+		return List.of(report.risk(), report.error(), report.subject(), report.problem());
 	}
 
 }

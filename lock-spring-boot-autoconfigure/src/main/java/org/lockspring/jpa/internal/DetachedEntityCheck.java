@@ -38,7 +38,7 @@ public final class DetachedEntityCheck {
 			.map((type) -> type.resolve(Object.class))
 			.filter((type) -> type.isAnnotationPresent(Entity.class) && !hasVersion(type))
 			.findFirst()
-			.ifPresent((entity) -> reporter.suspect(Risk.ENTITY_PARAMETER, method,
+			.ifPresent((entity) -> reporter.warn(Risk.ENTITY_PARAMETER, method,
 					("it is locked and receives the entity %s. If that was read before the lock was acquired, and is "
 							+ "detached (in @Async methods and jobs, or with spring.jpa.open-in-view=false), saving it "
 							+ "overwrites what other callers have changed under the lock")

@@ -79,7 +79,7 @@ final class DeliveredOnce implements CallSource.Once {
 	/** Keep the next delivery from counting as a duplicate. */
 	private void forget() {
 		this.forgotten = true;
-		this.reporter.suspect(Risk.COMMIT_BEFORE_REFUSAL, this.method.toString(),
+		this.reporter.warn(Risk.COMMIT_BEFORE_REFUSAL, this.method.toString(),
 				"it has rejected a message and returned normally. Its writes commit, but its work does not count as "
 						+ "done, so another delivery repeats them",
 				"To roll them back, throw an exception");

@@ -80,13 +80,13 @@ public final class EventListeners {
 	public static void checkSkippedEvents(LockedMethod method, Reporter reporter) {
 		PlannedLock lock = method.locks().get(0);
 		if (lock.onBusy() == OnBusy.SKIP && isRedelivered(method)) {
-			reporter.report(Risk.SKIPPED_EVENT, method + " onBusy",
+			reporter.refuse(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
 					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
 		}
 		else if (lock.onBusy() == OnBusy.SKIP && isHandler(method)) {
 			// Not certain, because the client may never repeat a request
-			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+			reporter.warn(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
 							+ "can be lost if that one fails",
 					"Remove onBusy = OnBusy.SKIP, and answer WorkAlreadyDoneException with success in an @ExceptionHandler");
@@ -100,7 +100,7 @@ public final class EventListeners {
 			return;
 		}
 		if (isGuarded(method) && hasErrorHandler(method, kind)) {
-			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its errorHandler receives the exceptions of its lock before the container does. If that returns "
 							+ "normally, a message whose lock is busy is lost",
 					"Let the handler rethrow an exception whose cause is a LockException or matches RetryableLockFailures");
@@ -108,7 +108,7 @@ public final class EventListeners {
 		boolean future = method.completion() != LockedMethod.Completion.RETURN;
 		if (!isGuarded(method)) {
 			if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
-				reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+				reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 						"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate forever"
 							.formatted(ClassUtils.getShortName(kind)),
 						CONTAINER_DUTIES
@@ -116,12 +116,12 @@ public final class EventListeners {
 			}
 		}
 		else if (future && kind.startsWith(KAFKA)) {
-			reporter.suspect(Risk.ASYNC_KAFKA_LISTENER, method.toString(),
+			reporter.warn(Risk.ASYNC_KAFKA_LISTENER, method.toString(),
 					"Spring Kafka acknowledges a record whose asynchronous result fails, so a busy lock can lose it",
 					"Let the listener do its work before it returns");
 		}
 		else if (future || annotations(method).isPresent(Async.class)) {
-			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"it is asynchronous, so a message whose lock is busy is lost, or requeued without a pause",
 					"Let the listener do its work before it returns");
 		}
@@ -146,13 +146,13 @@ public final class EventListeners {
 	static void checkBusy(LockedMethod method, boolean skipped, Reporter reporter) {
 		boolean delivered = Delivery.current() != null;
 		if (skipped && delivered && method.isOnceInTransaction() && !isGuarded(method)) {
-			reporter.suspect(Risk.SKIPPED_EVENT, method + " onBusy",
+			reporter.warn(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP has skipped it for a listener while another call was running, so the message is lost if that one fails",
 					"Remove onBusy = OnBusy.SKIP, and catch WorkAlreadyDoneException in the listener");
 		}
 		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN
 				&& kind(method).isPresent()) {
-			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its lock was busy in a call that did not come from a guarded container, so the message may be "
 							+ "lost. The starter guards the standard Kafka, RabbitMQ and JMS containers that exist "
 							+ "at startup, unless lock.listeners.enabled is false",
@@ -164,7 +164,7 @@ public final class EventListeners {
 	static void checkHiddenAcknowledgment(LockedMethod method, Reporter reporter) {
 		// A JMS container acknowledges in any case
 		if (kind(method).filter((kind) -> !kind.startsWith(JMS)).isPresent()) {
-			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"it acknowledges manually. If it does so through a header, the acknowledgment precedes its commit, "
 							+ "and a crash or a nack loses the message",
 					"Take the Acknowledgment as a parameter, or let the container acknowledge");
@@ -176,7 +176,7 @@ public final class EventListeners {
 	 */
 	static void checkUnguardedAcknowledgment(LockedMethod method, Reporter reporter) {
 		if (method.isOnceInTransaction() && takesAcknowledger(method) && isGuarded(method)) {
-			reporter.suspect(Risk.UNPROTECTED_LISTENER, method.toString(),
+			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"it can acknowledge manually, and a call did not come from a guarded container. An acknowledgment "
 							+ "then precedes the commit, and the delivery after a nack is skipped as a duplicate",
 					"Move the work to a 'once' method of another bean, and acknowledge after its call");

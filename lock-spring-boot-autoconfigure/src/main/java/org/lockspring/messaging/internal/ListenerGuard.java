@@ -168,7 +168,7 @@ public final class ListenerGuard implements AutoCloseable {
 			return Verdict.ACKNOWLEDGE;
 		}
 		boolean fails = mustRollBack || delivery.hasMetUncommittedRun();
-		suspect(Risk.INNER_DUPLICATE, "it did not catch the WorkAlreadyDoneException of an inner call. " + (fails
+		warn(Risk.INNER_DUPLICATE, "it did not catch the WorkAlreadyDoneException of an inner call. " + (fails
 				? "The delivery fails, because its transaction rolls back"
 				: "The message counts as a duplicate, so whatever follows that call is skipped, even if it has never run"),
 				"Catch the exception around the inner call, or move 'once' to the listener");
@@ -193,7 +193,7 @@ public final class ListenerGuard implements AutoCloseable {
 
 	private void reportCommit(boolean repeated) {
 		if (repeated) {
-			suspect(Risk.COMMIT_BEFORE_REFUSAL,
+			warn(Risk.COMMIT_BEFORE_REFUSAL,
 					"it has committed a transaction and then failed with a lock's "
 							+ "exception, so the next delivery repeats that work",
 					"Acquire the locks before the first commit, or do that work in a method with 'once'");
@@ -213,7 +213,7 @@ public final class ListenerGuard implements AutoCloseable {
 			logger.warn("A message of %s is waiting for a lock: %s".formatted(this.sources, reason.getMessage()));
 		}
 		if (counted) {
-			suspect(Risk.UNPROTECTED_LISTENER,
+			warn(Risk.UNPROTECTED_LISTENER,
 					"a message that cannot get its lock goes back to the broker, because the container's "
 							+ "transaction must roll back. The broker gives up on it at its delivery limit",
 					"Raise that limit (max-delivery-attempts on Artemis, delivery-limit of a quorum queue), or give "
@@ -255,7 +255,7 @@ public final class ListenerGuard implements AutoCloseable {
 	/** Leave a failure to the error handling that the application has configured. */
 	public void passOn(Throwable failure) {
 		if (claims(failure)) {
-			suspect(Risk.UNPROTECTED_LISTENER,
+			warn(Risk.UNPROTECTED_LISTENER,
 					"the application's own error handling receives the exceptions of locks, so it may drop a message "
 							+ "whose lock is busy, or repeat one whose work is done",
 					"Let it deliver a message again, without a limit, if RetryableLockFailures matches the cause, and "
@@ -274,7 +274,7 @@ public final class ListenerGuard implements AutoCloseable {
 	}
 
 	/** Report a risk of this listener. */
-	public void suspect(Risk risk, String problem, String remedy) {
+	public void warn(Risk risk, String problem, String remedy) {
 		this.reporter
 			.report(new Report(risk, false, "The listener of " + this.sources, problem, remedy).named(this.sources));
 	}

@@ -72,7 +72,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 					"Keep Redisson's read lock in this code for as long as the name is listed");
 		}
 		if (request.permits() > 1) {
-			this.reporter.suspect(Risk.REDISSON_PERMITS, subject(request),
+			this.reporter.warn(Risk.REDISSON_PERMITS, subject(request),
 					"lock.redisson.names does not share permits with Redisson's semaphores, so old instances "
 							+ "are not counted",
 					"If old instances use a semaphore for this work, keep it until none is left");
@@ -108,7 +108,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 		String added = stored.substring(0, start) + "*" + stored.substring(start + rlock.length());
 		String first = this.mapping.compareAndExchange(null, added);
 		if (first != null && !first.equals(added)) {
-			this.reporter.suspect(Risk.REDISSON_TENANT, RedissonNames.PROPERTY,
+			this.reporter.warn(Risk.REDISSON_TENANT, RedissonNames.PROPERTY,
 					"the NameMapper of the RedissonClient depends on the caller. If a key lacks the tenant, all tenants "
 							+ "share its lock. If the key has it, or the caller is reactive, the RLock may not be that of old instances",
 					"Begin the keys with the tenant as the mapper writes it, and let the mapper keep a name that begins with the tenant");
@@ -144,7 +144,7 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 		if (Stream.of(caller.getStackTrace())
 			.anyMatch((frame) -> frame.getClassName().equals("org.redisson.RedissonLock")
 					&& frame.getMethodName().matches("lock|tryLock"))) {
-			this.reporter.suspect(Risk.REDISSON_WAIT, subject(request),
+			this.reporter.warn(Risk.REDISSON_WAIT, subject(request),
 					"a thread waits for an RLock while it holds this lock. If both have the same name, the thread "
 							+ "waits for itself (lock.redisson.names)",
 					REWRITE);

@@ -21,7 +21,7 @@ final class CacheOrderCheck {
 		if (path.outside().stream().anyMatch((step) -> stores(step, method))
 				&& method.locks().stream().anyMatch(beans::isInTransaction)) {
 			beans.reporter()
-				.suspect(Risk.CACHED_AFTER_RELEASE, method.toString(),
+				.warn(Risk.CACHED_AFTER_RELEASE, method.toString(),
 						"its result is cached after its transaction has released the lock, because an aspect or a retry "
 								+ "between them must precede that transaction. An older result can replace a newer one",
 						"Make the method @Transactional, and give that advice a lower @Order than the caching has");

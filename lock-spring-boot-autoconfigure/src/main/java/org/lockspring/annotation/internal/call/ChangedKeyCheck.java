@@ -28,7 +28,7 @@ record ChangedKeyCheck(LockedMethod method, List<PlannedLock> locks, Reporter re
 	/** Check a call that has passed its last advice. */
 	static void reached(ProxyMethodInvocation invocation) {
 		if (invocation.getUserAttribute(ATTRIBUTE) instanceof ChangedKeyCheck check && check.hasChanged(invocation)) {
-			check.reporter.report(Risk.CHANGED_KEY, check.method + " key",
+			check.reporter.refuse(Risk.CHANGED_KEY, check.method + " key",
 					"its value has changed between the lock and the method, as if an aspect had chosen another "
 							+ "tenant, so the call holds the wrong lock",
 					"Build the key from the argument that the aspect uses, or choose the tenant before the call");

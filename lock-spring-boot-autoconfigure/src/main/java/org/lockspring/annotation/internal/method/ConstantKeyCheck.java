@@ -80,7 +80,7 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 						remedy + ", or set the property");
 			}
 			if (!quoted) {
-				this.reporter.report(Risk.CONSTANT_KEY, this.subject,
+				this.reporter.refuse(Risk.CONSTANT_KEY, this.subject,
 						problem + ", so all calls share that part of the key",
 						remedy + ". If the property is intended, write \"%s\""
 							.formatted(declared.replace(placeholder, "#{'" + placeholder + "'}")));
@@ -120,7 +120,7 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 		if (!corrected.equals(text)) {
 			String consequence = corrected.contains("#{#") ? "so calls with different arguments share one key"
 					: corrected.contains("#{@") ? "and no bean is called" : "and no property is inserted";
-			this.reporter.report(Risk.CONSTANT_KEY, this.subject,
+			this.reporter.refuse(Risk.CONSTANT_KEY, this.subject,
 					"the text of \"%s\" is taken literally, %s".formatted(text, consequence),
 					"Write \"%s\". %s".formatted(corrected, intention));
 		}

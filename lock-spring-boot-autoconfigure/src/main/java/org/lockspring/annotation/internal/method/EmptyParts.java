@@ -41,7 +41,7 @@ record EmptyParts(String subject, Reporter reporter) {
 				TypedValue typed = part.getValueInternal(state);
 				Object value = typed.getValue();
 				if ((value == null) ? nullable : (value instanceof CharSequence chars && chars.toString().isBlank())) {
-					reporter().report(Risk.BLANK_KEY_PART, subject(), problem, remedy);
+					reporter().refuse(Risk.BLANK_KEY_PART, subject(), problem, remedy);
 				}
 				return typed;
 			}

@@ -39,7 +39,7 @@ record LiteralCallCheck(ConfigurableBeanFactory beans, Reporter reporter) {
 				.quoteReplacement(part.group().startsWith("#{") ? part.group() : "#{" + part.group() + "}"));
 		if (!corrected.equals(text)) {
 			String whole = "#{" + text + "}";
-			this.reporter.suspect(Risk.CONSTANT_KEY, key.method() + " key",
+			this.reporter.warn(Risk.CONSTANT_KEY, key.method() + " key",
 					"the expression in \"%s\" is taken literally, so all calls share that part of the key"
 						.formatted(text),
 					"Write \"%s\"".formatted((key.expression() == null && isValid(whole, key)) ? whole : corrected));

@@ -35,7 +35,7 @@ final class LockCacheCheck {
 		String annotation = locksItsHits(beanFactory, method) ? "@Cacheable"
 				: hasCacheResult(beanFactory, method) ? "@CacheResult" : null;
 		if (annotation != null) {
-			reporter.report(Risk.LOCKED_CACHE_HIT, method.toString(),
+			reporter.refuse(Risk.LOCKED_CACHE_HIT, method.toString(),
 					"the lock is outside of " + annotation
 							+ ", so cache hits acquire it too, and concurrent readers find it busy",
 					("%s a method of another bean that calls this one, and give the lock a waitTime. If cache "

@@ -69,7 +69,7 @@ record Placeholders(ConfigurableBeanFactory beanFactory) {
 		for (String placeholder : in(text)) {
 			String value = value(placeholder);
 			if (value != null && value.isBlank() && !EMPTY_DEFAULT.matcher(placeholder).find()) {
-				reporter.report(Risk.EMPTY_PLACEHOLDER, subject,
+				reporter.refuse(Risk.EMPTY_PLACEHOLDER, subject,
 						"%s is empty, so %s".formatted(placeholder, consequence),
 						"Give the property a value. If it may be empty, write %s:}"
 							.formatted(placeholder.replaceFirst("(?s)(:.*|})$", "")));

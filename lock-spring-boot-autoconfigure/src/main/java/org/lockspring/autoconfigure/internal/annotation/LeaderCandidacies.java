@@ -64,7 +64,7 @@ public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boo
 	}
 
 	private void reportNeglected(String name, Method method) {
-		this.reporter.report(Risk.LEADER_WITHOUT_SCHEDULING, describe(method),
+		this.reporter.refuse(Risk.LEADER_WITHOUT_SCHEDULING, describe(method),
 				("this instance has no scheduling, but takes part in the election of '%s' "
 						+ "because of other work. While it leads, no instance runs the method")
 					.formatted(name),

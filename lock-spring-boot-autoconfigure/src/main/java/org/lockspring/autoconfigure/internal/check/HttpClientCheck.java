@@ -59,7 +59,7 @@ public record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
 	}
 
 	private void report(String problem, String remedy) {
-		this.reporter.report(Risk.TOKENS_NOT_SENT, HOSTS, problem, remedy);
+		this.reporter.refuse(Risk.TOKENS_NOT_SENT, HOSTS, problem, remedy);
 	}
 
 	private static final class Blocking {

@@ -34,7 +34,7 @@ public record MigrationNamespaceCheck(ListableBeanFactory beanFactory, String na
 			users.add("lock.redisson.names");
 		}
 		if (!users.isEmpty()) {
-			this.reporter.suspect(Risk.DEFAULT_NAMESPACE, "lock.namespace",
+			this.reporter.warn(Risk.DEFAULT_NAMESPACE, "lock.namespace",
 					("it is not set, so the locks of %s are in the namespace %s. Applications with another name that "
 							+ "have shared these locks in the former library do not share the new ones")
 						.formatted(String.join(" and ", users), LockRequest.describe(this.namespace)),

@@ -20,8 +20,8 @@ import org.springframework.data.mongodb.core.MongoTemplate;
 
 /**
  * Reports locks in a database that the application has not chosen. If it declares its own
- * client or template, Spring Boot still adds a factory, for the database {@code test}.
- * Not certain, because the application may have a cluster to itself.
+ * client or template, Spring Boot still adds a factory, for the database {@code test}. A
+ * warning, because the application may have a cluster to itself.
  *
  * @param named whether a property of Spring Boot names a database
  */

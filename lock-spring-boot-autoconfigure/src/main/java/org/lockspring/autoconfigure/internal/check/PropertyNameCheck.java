@@ -74,11 +74,11 @@ final class PropertyNameCheck {
 		boolean variable = isEnvironment(source);
 		String subject = spell(name.chop(words.size()), variable);
 		if (meant.stream().anyMatch((each) -> PropertyWords.of(each.name()).equals(words))) {
-			reporter.report(Risk.UNKNOWN_PROPERTY, subject, "it takes one value and no list, so it is ignored",
+			reporter.refuse(Risk.UNKNOWN_PROPERTY, subject, "it takes one value and no list, so it is ignored",
 					"Write one value, with commas between the addresses of servers");
 		}
 		else if (!this.used.get().contains(words, variable)) {
-			reporter.report(Risk.UNKNOWN_PROPERTY, subject, "there is no such property, so the locks ignore it",
+			reporter.refuse(Risk.UNKNOWN_PROPERTY, subject, "there is no such property, so the locks ignore it",
 					"Write " + meant.stream()
 						.map((each) -> spell(each.name(), variable))
 						.collect(Collectors.joining(" or ")));

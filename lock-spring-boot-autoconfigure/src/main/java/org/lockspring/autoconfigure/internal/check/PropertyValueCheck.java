@@ -107,7 +107,7 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 	}
 
 	private void report(String name, String problem, String remedy) {
-		this.reporter.report(Risk.SUSPECT_VALUE, name, problem, remedy);
+		this.reporter.refuse(Risk.SUSPECT_VALUE, name, problem, remedy);
 	}
 
 	private Optional<String> text(String name) {

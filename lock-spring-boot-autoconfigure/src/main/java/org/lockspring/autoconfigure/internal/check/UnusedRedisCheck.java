@@ -73,7 +73,7 @@ public record UnusedRedisCheck(ConfigurableListableBeanFactory beanFactory, bool
 	private void report(String reason, String remedy) {
 		String efficiency = "lock.efficiency.backend";
 		String correctness = "lock.correctness.backend";
-		this.reporter.suspect(Risk.UNUSED_REDIS, efficiency + " and " + correctness,
+		this.reporter.warn(Risk.UNUSED_REDIS, efficiency + " and " + correctness,
 				"no backend is named, and the locks are in the database ('jdbc') and not in Redis, because " + reason,
 				("To use Redis, %s; stop all instances for that change, because the two stores do not exclude each "
 						+ "other. To keep the database, set %s=jdbc and %s=jdbc")

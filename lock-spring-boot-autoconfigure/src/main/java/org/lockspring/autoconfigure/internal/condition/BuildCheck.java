@@ -84,10 +84,10 @@ final class BuildCheck implements BeanFactoryInitializer<ListableBeanFactory>, A
 			if (Boolean.parseBoolean(now)) {
 				throw new InvalidLockDefinitionException(ENABLED, problem, remedy);
 			}
-			reporter.suspect(Risk.CHANGED_AFTER_BUILD, ENABLED, problem, remedy);
+			reporter.warn(Risk.CHANGED_AFTER_BUILD, ENABLED, problem, remedy);
 		}
 		else {
-			reporter.suspect(Risk.CHANGED_AFTER_BUILD, built.property(),
+			reporter.warn(Risk.CHANGED_AFTER_BUILD, built.property(),
 					difference + ". The build has fixed the beans that depend on it, so they ignore the change",
 					"Build the application again, and let the ahead-of-time processing see this setting too");
 		}

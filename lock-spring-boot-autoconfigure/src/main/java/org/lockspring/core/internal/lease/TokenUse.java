@@ -98,7 +98,7 @@ public final class TokenUse {
 		};
 	}
 
-	/** Not certain, because the call may have had nothing to write. */
+	/** A warning, because the call may have had nothing to write. */
 	void reportUnused(LockRequest request) {
 		String origin = origin(request);
 		boolean inCallback = this.participants.stream()

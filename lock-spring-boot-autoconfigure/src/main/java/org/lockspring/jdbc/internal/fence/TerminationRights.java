@@ -157,7 +157,7 @@ final class TerminationRights {
 		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
 	}
 
-	/** Not certain, because most callbacks do not write. */
+	/** A warning, because most callbacks do not write. */
 	void reportUnprotectedCallbacks(LockLease lease) {
 		this.reporter.report(TransactionReports.of(Risk.INNER_COMMIT, false, lease,
 				"it has callbacks, such as after-commit listeners, and shares its lock with another thread's transaction. "

@@ -206,7 +206,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		}
 		String unfit = describeUnfitManager(attribute, call);
 		if (unfit != null) {
-			this.reporter.report(Risk.UNFIT_TRANSACTION_MANAGER, method,
+			this.reporter.refuse(Risk.UNFIT_TRANSACTION_MANAGER, method,
 					this.purpose + ", but " + unfit + ", so its calls fail", MANAGER_REMEDY);
 		}
 	}

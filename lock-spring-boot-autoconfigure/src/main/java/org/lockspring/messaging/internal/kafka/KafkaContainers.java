@@ -66,7 +66,7 @@ public final class KafkaContainers {
 					&& recoverer(processor) == recoverer(new DefaultAfterRollbackProcessor<>())) ? processor : null;
 		}
 		catch (NoSuchElementException ex) {
-			reporter.suspect(Risk.UNSUPPORTED_VERSION, "spring-kafka",
+			reporter.warn(Risk.UNSUPPORTED_VERSION, "spring-kafka",
 					"the after-rollback processor of this version cannot be examined, and the default one drops a "
 							+ "record whose lock is busy",
 					"If a listener uses locks, declare a DefaultAfterRollbackProcessor bean with a back-off");

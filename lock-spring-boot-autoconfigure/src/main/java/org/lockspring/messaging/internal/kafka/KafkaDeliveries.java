@@ -90,7 +90,7 @@ final class KafkaDeliveries<K, V> {
 	void replay(ConsumerRecord<?, ?> record, Consumer<?, ?> consumer, Runnable listener) {
 		Poll poll = poll(consumer);
 		if (!this.acknowledgers.isEmpty()) {
-			poll.guard.suspect(Risk.UNPROTECTED_LISTENER,
+			poll.guard.warn(Risk.UNPROTECTED_LISTENER,
 					"its batch has failed with a lock's exception, and is replayed record by record. "
 							+ "Spring Kafka ignores a nack during a replay, so that record would be lost",
 					"If the listener calls nack, wrap the exceptions of locks in a BatchListenerFailedException");

@@ -52,7 +52,7 @@ public final class LateCommitCheck implements MethodInterceptor {
 		else if (operation.equals("send") && method != null && !this.nested
 				&& TransactionSynchronizationManager.hasResource(this.factory)) {
 			// A failed call would lose the listener's record as well, so this only warns
-			this.reporter.suspect(Risk.LATE_KAFKA_COMMIT, method + " once",
+			this.reporter.warn(Risk.LATE_KAFKA_COMMIT, method + " once",
 					"it sends a record in a Kafka transaction that commits after the database. If that commit fails, "
 							+ "the record is lost, because the next call is skipped as a duplicate",
 					"Write the record to an outbox table, or send it with KafkaTemplate.executeInTransaction, which "
