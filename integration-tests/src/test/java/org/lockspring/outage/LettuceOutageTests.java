@@ -148,8 +148,7 @@ class LettuceOutageTests extends LettuceFixture {
 	void sentinelReplacesAFrozenMaster() {
 		RedisSentinel sentinel = closeAtTheEnd(RedisSentinel.start());
 		assertFollows(sentinel.master(), sentinel.replica(),
-				start(List.of(Redis.class), "spring.data.redis.timeout=3s",
-						"spring.data.redis.sentinel.master=" + RedisSentinel.MASTER_NAME,
+				start(List.of(Redis.class), "spring.data.redis.sentinel.master=" + RedisSentinel.MASTER_NAME,
 						"spring.data.redis.sentinel.nodes=" + sentinel.sentinel()));
 	}
 
@@ -157,7 +156,7 @@ class LettuceOutageTests extends LettuceFixture {
 	void clusterReplacesAFrozenMaster() {
 		RedisCluster cluster = closeAtTheEnd(RedisCluster.start());
 		assertFollows(cluster.nodeOf(name("job")), closeAtTheEnd(cluster.startReplicaFor(name("job"))), start(
-				List.of(Redis.class), "spring.data.redis.timeout=3s",
+				List.of(Redis.class),
 				"spring.data.redis.cluster.nodes=" + StringUtils.collectionToCommaDelimitedString(cluster.nodes())));
 	}
 

@@ -74,7 +74,7 @@ class SilentDatabaseTests {
 
 		Postgres() {
 			// Without TLS, the driver has no timeout of its own for a login
-			super(SqlServers.freshDatabase("postgresql", "lock"), "?sslmode=disable&loginTimeout=3");
+			super(SqlServers.freshDatabase("postgresql", "lock"), "?sslmode=disable");
 		}
 
 	}

@@ -30,7 +30,7 @@ class SilentRedisTests {
 		@Override
 		ConfigurableApplicationContext instance() {
 			return start(this.configurations,
-					Stream.of((this.properties + " timeout=3s port=" + relay(RedisServer.shared().port())).split(" "))
+					Stream.of((this.properties + " port=" + relay(RedisServer.shared().port())).split(" "))
 						.map("spring.data.redis."::concat)
 						.toArray(String[]::new));
 		}

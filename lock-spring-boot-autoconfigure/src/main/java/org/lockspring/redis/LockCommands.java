@@ -15,6 +15,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisScriptingCommands;
 import org.springframework.data.redis.connection.RedisStringCommands.SetOption;
 import org.springframework.data.redis.connection.ReturnType;
+import org.springframework.data.redis.connection.lettuce.LettuceConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
 import org.springframework.data.redis.core.script.RedisScript;
@@ -140,6 +141,10 @@ class LockCommands {
 	@SuppressWarnings("deprecation") // Spring Data Redis 4.0 lacks the new method
 	CompletableFuture<Boolean> set(String name, byte[] value, long ttlMillis) {
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {
+			if (needsLimit(connection)) {
+				return CompletableFuture
+					.completedFuture(LettuceRequests.set(bytes(name), value, ttlMillis).await(connection));
+			}
 			return CompletableFuture.completedFuture(Boolean.TRUE.equals(connection.stringCommands()
 				.set(bytes(name), value, Expiration.milliseconds(ttlMillis), SetOption.SET_IF_ABSENT)));
 		}
@@ -153,11 +158,20 @@ class LockCommands {
 			byte[][] keysAndArgs) {
 		ReturnType type = ReturnType.fromJavaType(script.getResultType());
 		try (RedisConnection connection = this.connectionFactory.getConnection()) {
+			if (needsLimit(connection)) {
+				return CompletableFuture
+					.completedFuture(LettuceRequests.evaluate(script, known, keys, keysAndArgs).await(connection));
+			}
 			RedisScriptingCommands commands = connection.scriptingCommands();
 			T answer = known ? commands.evalSha(script.getSha1(), type, keys, keysAndArgs)
 					: commands.eval(bytes(script.getScriptAsString()), type, keys, keysAndArgs);
 			return CompletableFuture.completedFuture(Objects.requireNonNull(answer));
 		}
+	}
+
+	/** Jedis's default of 2 s is short enough. */
+	private static boolean needsLimit(RedisConnection connection) {
+		return connection instanceof LettuceConnection && LettuceRequests.hasDefaultTimeout(connection);
 	}
 
 	void failed(String name, Throwable failure) {

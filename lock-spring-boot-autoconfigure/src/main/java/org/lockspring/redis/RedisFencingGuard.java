@@ -1,8 +1,9 @@
 package org.lockspring.redis;
 
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
@@ -11,11 +12,13 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.data.redis.core.script.RedisScript;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Guards data in Redis. A key next to each lock contains its newest fencing token.
@@ -49,7 +52,7 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 	 * integers above 2^53. KEYS: claim. ARGV: token, owner, ttl in ms. Returns the newer
 	 * claim, or an empty text.
 	 */
-	private static final RedisScript<String> CLAIM = RedisScript.of("""
+	private static final RedisScript<byte[]> CLAIM = RedisScript.of("""
 			local claim = redis.call('GET', KEYS[1])
 			if claim then
 			  local newest, owner = string.match(claim, '^(%d+):(.*)$')
@@ -60,9 +63,12 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 			end
 			redis.call('SET', KEYS[1], ARGV[1] .. ':' .. ARGV[2], 'PX', ARGV[3])
 			return ''
-			""", String.class);
+			""", byte[].class);
 
 	private final StringRedisTemplate redis;
+
+	/** For claims. They block, so that the guard has no connection to close. */
+	private final LockCommands commands;
 
 	private final HiddenShards shards;
 
@@ -89,6 +95,7 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 					"Make it longer than the longest critical section, for example 7d");
 		}
 		this.redis = new StringRedisTemplate(new UnboundConnectionFactory(connectionFactory));
+		this.commands = new LockCommands(connectionFactory);
 		this.shards = new HiddenShards(connectionFactory);
 		this.retention = Long.toString(retention.toMillis());
 	}
@@ -106,10 +113,15 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 	public void claim(String resource, FencingToken token) {
 		String newest;
 		try {
-			newest = Objects.requireNonNull(
-					this.redis.execute(CLAIM, List.of(key(resource)), token.toString(), token.owner(), this.retention));
+			newest = new String(
+					this.commands.run(CLAIM, 1, key(resource), token.toString(), token.owner(), this.retention).join(),
+					StandardCharsets.UTF_8);
 		}
-		catch (DataAccessException ex) {
+		catch (CompletionException failure) {
+			if (!(failure.getCause() instanceof DataAccessException ex)) {
+				ReflectionUtils.rethrowRuntimeException(Objects.requireNonNullElse(failure.getCause(), failure));
+				throw failure;
+			}
 			String remedy = RedisFailure.remedy(ex);
 			throw new LockUnavailableException("The fencing guard cannot claim '%s' in Redis: %s. %s".formatted(
 					resource, RedisFailure.describe(ex),

@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +41,6 @@ import org.redisson.config.Config;
 
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
@@ -51,7 +49,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.transaction.TransactionException;
 
@@ -95,14 +92,12 @@ class FrozenStoreTests {
 		assertThat(Files.readString(Path.of("src/test/java/org/lockspring/autoconfigure/FrozenStoreTests.java")))
 			.containsIgnoringWhitespaces(guide.substring(start, guide.indexOf("```", start)));
 		try (RedisServer redis = RedisServer.start()) {
-			assertUnavailable(this.withRedis.withUserConfiguration(RedisForLocks.class)
-				// As SpringApplication does
-				.withInitializer(
-						(context) -> context.getBeanFactory().setConversionService(new ApplicationConversionService()))
-				.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port(), "app.locks.host=127.0.0.1",
-						"app.locks.port=" + redis.port()),
+			assertUnavailable(
+					this.withRedis.withUserConfiguration(RedisForLocks.class)
+						.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port(),
+								"app.locks.host=127.0.0.1", "app.locks.port=" + redis.port()),
 					redis::pause, redis::resume)
-				.hasMessageContaining("timed out after 500 millisecond");
+				.hasMessageContaining("no response in time");
 		}
 	}
 
@@ -254,9 +249,8 @@ class FrozenStoreTests {
 		@Bean(defaultCandidate = false)
 		@LockRedisConnectionFactory
 		LettuceConnectionFactory lockConnectionFactory(@Value("${app.locks.host:redis-locks}") String host,
-				@Value("${app.locks.port:6379}") int port, @Value("${spring.data.redis.timeout:3s}") Duration timeout) {
-			return new LettuceConnectionFactory(new RedisStandaloneConfiguration(host, port),
-					LettuceClientConfiguration.builder().commandTimeout(timeout).build());
+				@Value("${app.locks.port:6379}") int port) {
+			return new LettuceConnectionFactory(new RedisStandaloneConfiguration(host, port));
 		}
 
 	}
