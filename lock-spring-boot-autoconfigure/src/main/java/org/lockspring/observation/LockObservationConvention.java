@@ -32,12 +32,12 @@ public interface LockObservationConvention extends ObservationConvention<LockObs
 	}
 
 	/**
-	 * Return the tags of traces only: the key and the caller.
+	 * Return the tags of traces only: the caller. The key is left out, because it can
+	 * contain personal data.
 	 */
 	@Override
 	default KeyValues getHighCardinalityKeyValues(LockObservationContext context) {
-		return KeyValues.of(KeyValue.of("key", context.getRequest().key()),
-				KeyValue.of("caller", context.getRequest().caller()));
+		return KeyValues.of("caller", context.getRequest().caller());
 	}
 
 	@Override

@@ -26,6 +26,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.actuate.LockHealthIndicator;
 import org.lockspring.actuate.internal.LocksEndpoint;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.NamedLocks;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -211,6 +212,23 @@ class LockActuatorTests {
 						"\"longestWait\":\".* has waited for \\d+ s: the lock is held by host-2 for \\d+ s, ends in")
 				.doesNotContain("customer-17"));
 			held.close();
+			assertThat(waiting.join()).isTrue();
+		}
+	}
+
+	@Test
+	@Tag("extended")
+	void noResponseHasTheUserOfANamedLock() {
+		NamedLocks named = other.getBean(NamedLocks.class);
+		named.acquire("draft-17", "alice", Duration.ofMinutes(1));
+		CompletableFuture<Boolean> waiting = CompletableFuture.supplyAsync(
+				() -> template.execute(LockRequest.of("draft-17").withWaitTime(Duration.ofMinutes(1)), (next) -> true));
+		try {
+			await().until(() -> get("/health/lock", null).contains("longestWait"));
+			assertThat(get("/health/lock", null) + get("/locks", null)).doesNotContain("alice");
+		}
+		finally {
+			named.release("draft-17", "alice");
 			assertThat(waiting.join()).isTrue();
 		}
 	}

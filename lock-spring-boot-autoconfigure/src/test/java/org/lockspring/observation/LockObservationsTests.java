@@ -61,6 +61,7 @@ import reactor.core.publisher.Mono;
 
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -295,13 +296,12 @@ class LockObservationsTests {
 	}
 
 	@Test
-	void keyIsOnTracesOnlyAndTheTraceBelongsToTheCaller() {
+	void traceHasNoKeyAndBelongsToTheCaller() {
 		List<Observation.Context> ended = record();
 		Observation call = Observation.start("call", this.observations);
 		call.scoped(() -> this.locks.execute(CORRECT.withCaller("Orders#ship"), LockLease::fencingToken));
 		assertThat(ended).hasSize(2).allSatisfy((context) -> {
-			assertThat(context.getHighCardinalityKeyValues())
-				.isEqualTo(KeyValues.of("key", "order:1", "caller", "Orders#ship"));
+			assertThat(context.getHighCardinalityKeyValues()).isEqualTo(KeyValues.of("caller", "Orders#ship"));
 			assertThat(context.getLowCardinalityKeyValues()).extracting("value").doesNotContain("order:1");
 			assertThat(context.getParentObservation()).isSameAs(call);
 		});
@@ -333,6 +333,29 @@ class LockObservationsTests {
 
 		});
 		return ended;
+	}
+
+	@Test
+	@Tag("extended")
+	void conventionAddsTheKeyToTraces() {
+		List<Observation.Context> ended = record();
+		try (LockTemplate keyed = template(this.redis, keysInSpans())) {
+			keyed.execute(CORRECT, LockLease::fencingToken);
+		}
+		assertThat(ended).hasSize(2)
+			.allSatisfy(
+					(context) -> assertThat(context.getHighCardinalityKeyValue("key").getValue()).isEqualTo("order:1"));
+	}
+
+	@Bean
+	LockObservationConvention keysInSpans() {
+		return new LockObservationConvention() {
+			@Override
+			public KeyValues getHighCardinalityKeyValues(LockObservationContext context) {
+				return LockObservationConvention.super.getHighCardinalityKeyValues(context).and("key",
+						context.getRequest().key());
+			}
+		};
 	}
 
 	@Test

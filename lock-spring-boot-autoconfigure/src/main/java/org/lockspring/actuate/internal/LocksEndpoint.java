@@ -14,6 +14,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockException;
+import org.lockspring.LockHolder;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.assumption.LockAssumptions;
@@ -39,7 +40,7 @@ import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
 /**
  * Shows the locks that all instances hold, those that this instance holds or waits for,
  * and the assumptions behind them, and releases a lock whose holder does not end. Keys
- * are masked unless the user may see them.
+ * and the users of named locks are masked unless the user may see them.
  *
  * @since 0.1.0
  */
@@ -199,7 +200,7 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 		try {
 			List<HeldLock> held = all.get();
 			locks.put("allInstances",
-					held.stream().skip(first).limit(size).map((lock) -> shown ? lock : lock.withKey(MASK)).toList());
+					held.stream().skip(first).limit(size).map((lock) -> shown ? lock : mask(lock)).toList());
 			locks.put("total", held.size());
 			if (isCapped(held)) {
 				locks.put("totalCapped", true);
@@ -213,7 +214,7 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 			.filter((lock) -> key == null || lock.key().equals(key))
 			.sorted(HOLDERS_FIRST.thenComparing(LocalLock::elapsed, Comparator.reverseOrder()))
 			.toList();
-		locks.put("thisInstance", local.stream().limit(size).map((lock) -> shown ? lock : lock.withKey(MASK)).toList());
+		locks.put("thisInstance", local.stream().limit(size).map((lock) -> shown ? lock : mask(lock)).toList());
 		locks.put("thisInstanceTotal", local.size());
 		List<LockRun> found = runs(latest);
 		if (!found.isEmpty()) {
@@ -221,6 +222,23 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 			locks.put("moreRuns", found.size() > size);
 		}
 		return locks;
+	}
+
+	/** The owner of a named lock contains its user. */
+	private static HeldLock mask(HeldLock lock) {
+		return new HeldLock(MASK, MASK, lock.backend(), (lock.holder().name() != null) ? MASK : lock.owner(),
+				mask(lock.holder()), lock.token());
+	}
+
+	private static LocalLock mask(LocalLock lock) {
+		return new LocalLock(MASK, lock.mode(), lock.caller(), lock.thread(), lock.owner(), lock.token(),
+				lock.elapsed(), lock.remaining(), lock.renewals(), (lock.heldBy() != null) ? mask(lock.heldBy()) : null,
+				lock.shared());
+	}
+
+	private static LockHolder mask(LockHolder holder) {
+		return (holder.name() != null)
+				? new LockHolder(holder.instance(), holder.since(), holder.remaining(), MASK, holder.until()) : holder;
 	}
 
 	private static boolean isCapped(List<HeldLock> held) {

@@ -6,6 +6,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
+import org.lockspring.LockHolder;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
@@ -58,8 +59,10 @@ public record LockHealth(LockTemplate template, StoreProbe stores, LockAssumptio
 
 	private static String describe(LocalLock lock) {
 		String caller = lock.caller().isEmpty() ? "thread '" + lock.thread() + "'" : lock.caller();
+		// The user of a named lock is as private as its key
+		LockHolder holder = lock.heldBy();
 		return "%s has waited for %d s: the lock is held by %s".formatted(caller, lock.elapsed().toSeconds(),
-				lock.heldBy());
+				(holder != null && holder.name() != null) ? "a named user" : holder);
 	}
 
 }
