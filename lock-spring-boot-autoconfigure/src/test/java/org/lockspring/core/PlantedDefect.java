@@ -65,8 +65,8 @@ enum PlantedDefect {
 
 	MIN_HOLD_IS_IGNORED("LockStateMachine", "if (keepUntil > this.now) {", "if (false) {"),
 
-	KEPT_ENTRY_EXPIRES_BEFORE_ITS_RELEASE("Releases", "Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN)",
-			"Duration.ofNanos(left)"),
+	KEPT_ENTRY_EXPIRES_BEFORE_ITS_RELEASE("Releases",
+			"Duration.ofNanos(left + Math.min(left / 100, MAX_DRIFT)).plus(KEPT_MARGIN)", "Duration.ofNanos(left)"),
 
 	TOKEN_IS_SHARED("LockStateMachine", "if (held.attempt().mode() == LockMode.CORRECTNESS && ", "if (false && "),
 

@@ -20,6 +20,12 @@ final class Releases {
 	/** How much longer than minHold the store keeps an entry that nobody releases. */
 	private static final Duration KEPT_MARGIN = Duration.ofMillis(100);
 
+	/**
+	 * The most that is added for a store whose clock is faster. One percent of a day
+	 * would skip the next day's run. No critical section relies on a kept entry.
+	 */
+	private static final long MAX_DRIFT = Duration.ofMillis(400).toNanos();
+
 	private final List<Removal> removals = new ArrayList<>(0);
 
 	boolean isEmpty() {
@@ -107,7 +113,7 @@ final class Releases {
 	 */
 	private static void prolong(Holder caller, LockEntry entry, Removal removal, long now, List<Effect> effects) {
 		long left = removal.retryAt - now;
-		Duration ttl = Duration.ofNanos(left + left / 100).plus(KEPT_MARGIN);
+		Duration ttl = Duration.ofNanos(left + Math.min(left / 100, MAX_DRIFT)).plus(KEPT_MARGIN);
 		removal.kept = new Renew(caller, removal.attempt, entry, ttl, true);
 		removal.prolonging.add(removal.kept);
 		effects.add(removal.kept);
