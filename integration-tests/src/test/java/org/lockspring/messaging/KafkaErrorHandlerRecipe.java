@@ -1,8 +1,5 @@
 package org.lockspring.messaging;
 
-import org.lockspring.LockUnavailableException;
-import org.lockspring.RetryableLockFailures;
-
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.core.KafkaTemplate;
 import org.springframework.kafka.listener.BatchListenerFailedException;
@@ -20,10 +17,8 @@ class KafkaErrorHandlerRecipe {
 				new FixedBackOff(500, 2));
 		handler.setBackOffFunction((record, failure) -> {
 			Throwable cause = (failure instanceof BatchListenerFailedException) ? failure.getCause() : failure;
-			boolean waits = cause instanceof LockUnavailableException
-					|| cause instanceof CannotCreateTransactionException
-					|| (cause != null && new RetryableLockFailures().test(cause));
-			return waits ? new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS) : null;
+			return (cause instanceof CannotCreateTransactionException)
+					? new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS) : null;
 		});
 		return handler;
 	}

@@ -201,8 +201,7 @@ class KafkaListenerTests extends ListenerContract {
 	@Test
 	void recipeKeepsABusyRecordAndDeadLettersAFailedOne() throws Exception {
 		Examples.requireIn(KafkaErrorHandlerRecipe.class, "guide/events.md", "Your own Kafka error handler");
-		try (ConfigurableApplicationContext instance = start(List.of(Recipe.class, KafkaErrorHandlerRecipe.class), true,
-				"lock.intended.unprotected-listener=paid-orders,paid-batches")) {
+		try (ConfigurableApplicationContext instance = start(Recipe.class, KafkaErrorHandlerRecipe.class)) {
 			Inbox own = instance.getBean(Inbox.class);
 			try (LockLease single = hold(id("single")); LockLease batch = hold(id("batch"))) {
 				for (String key : List.of(single.key(), batch.key(), id("poison"))) {
@@ -373,7 +372,9 @@ class KafkaListenerTests extends ListenerContract {
 		static ConcurrentKafkaListenerContainerFactory<Object, Object> own(ConsumerFactory<Object, Object> consumers) {
 			ConcurrentKafkaListenerContainerFactory<Object, Object> factory = factory(consumers);
 			factory.setCommonErrorHandler(new DefaultErrorHandler(
-					(record, ex) -> events.add(ex.getCause().getClass().getSimpleName()), new FixedBackOff(0, 0)));
+					(record, ex) -> events.add(ex.getCause().getClass().getSimpleName()), new FixedBackOff(0, 0)) {
+				// A subclass may do anything
+			});
 			factory.setRecordInterceptor((record, consumer) -> {
 				events.add("intercepted");
 				return record;

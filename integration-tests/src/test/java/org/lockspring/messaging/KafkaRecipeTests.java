@@ -1,13 +1,12 @@
 package org.lockspring.messaging;
 
-import java.io.IOException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,12 +27,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.LockRun;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.annotation.OnBusy;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.LockFaults;
+import org.lockspring.once.LockRuns;
 import org.lockspring.testing.Examples;
 import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.UsesServer;
@@ -59,6 +63,7 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.util.backoff.FixedBackOff;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
@@ -136,23 +141,22 @@ class KafkaRecipeTests {
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "false, handler, 2", "true, back-off, 2", "true, recoverer, 10" })
-	void errorHandlingOfTheApplicationIsKept(boolean transactional, String own, int attempts) throws Exception {
+	@ValueSource(booleans = { false, true })
+	void errorHandlingOfTheApplicationIsKept(boolean transactional) throws Exception {
 		ApplicationContext instance = startOnOwnTopic(transactional, Work.class, Records.class,
-				Map.of("handler", OwnHandler.class, "back-off", OwnBackOff.class, "recoverer", OwnRecoverer.class)
-					.get(own));
+				transactional ? OwnProcessor.class : OwnHandler.class);
 		Work work = instance.getBean(Work.class);
 		instance.getBean(LockFaults.class).makeBusy("work");
 		send(this.topic, 0, "first");
 		send(this.topic, 0, "last");
-		soon().until(() -> work.attemptsOf("last") > 0 || work.attemptsOf("first") > attempts);
-		assertThat(work.attemptsOf("first")).isEqualTo(attempts);
+		soon().until(() -> work.attemptsOf("last") > 0 || work.attemptsOf("first") > 2);
+		assertThat(work.attemptsOf("first")).isEqualTo(2);
+		assertThat(reports(instance)).anyMatch((report) -> report.contains("own error handling"));
 	}
 
 	@Test
 	void handlerOfTheGuideKeepsARecordWhoseTransactionCannotBegin() {
 		EmbeddedKafkaCondition.getBroker().addTopics(this.topic);
-		this.extraProperties.add("lock.intended.unprotected-listener=" + this.topic);
 		this.extraProperties.add("spring.datasource.hikari.connection-timeout=2000");
 		ApplicationContext instance = start("transaction", false, Payments.class, KafkaErrorHandlerRecipe.class);
 		List<Integer> attempts = new CopyOnWriteArrayList<>();
@@ -170,32 +174,45 @@ class KafkaRecipeTests {
 	}
 
 	@Test
-	void recordThatCommitsAfterTheCompletionRecordIsReported() throws Exception {
-		ApplicationContext instance = startOnOwnTopic(true, Forwarder.class, Forwards.class);
+	void recordThatWouldCommitAfterTheCompletionRecordIsRefusedAndItsCauseWaits() throws Exception {
+		EmbeddedKafkaCondition.getBroker().addTopics(this.topic);
+		ApplicationContext instance = this.shop.startWithDefaults(".*[.]KafkaAutoConfiguration",
+				List.of(Forwarder.class, Forwards.class, KafkaTransactions.class, KafkaRetryTests.Processor.class,
+						KafkaRetryTests.Dead.class),
+				"topic=" + this.topic, "spring.kafka.bootstrap-servers=" + this.brokers,
+				"spring.kafka.consumer.auto-offset-reset=earliest",
+				"spring.kafka.producer.transaction-id-prefix=" + UUID.randomUUID());
 		Forwards forwards = instance.getBean(Forwards.class);
-		send(this.topic, 0, "first");
-		soon().until(() -> instance.getBean(Forwarder.class).ended);
-		forwards.withoutListener();
-		assertThat(reports(instance)).satisfiesExactly(
-				(report) -> assertThat(report).contains("Forwards#inListenersTransaction",
-						"commits after the database"),
-				(report) -> assertThat(report).contains("Forwards#withoutListener"));
-	}
+		forwards.atMostOnce();
+		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(forwards::withoutListener)
+			.withMessageContaining("kafka.executeInTransaction((operations) -> operations.send(...))");
 
-	@Test
-	void listenerWithAnAsynchronousResultIsReported() {
-		assertThat(reports(startOnOwnTopic(false, Asynchronous.class))).singleElement()
-			.asString()
-			.contains("Asynchronous#on", "a busy lock can lose it");
+		send(this.topic, 0, "first");
+		soon().until(() -> instance.getBean(Forwarder.class).deliveries.get() > 3);
+		assertThat(instance.getBean(LockRuns.class).findLast("listener").map(LockRun::outcome))
+			.isNotEqualTo(Optional.of(LockRun.Outcome.COMMITTED));
+		assertThat(reports(instance)).filteredOn((report) -> report.contains("late-kafka-commit"))
+			.satisfiesExactly((report) -> assertThat(report).contains("Forwards#withoutListener"),
+					(report) -> assertThat(report).contains("Forwards#inListenersTransaction"));
 	}
 
 	private static List<String> reports(ApplicationContext instance) {
 		return LockMistakes.of(instance).listWithSuspected().stream().map(Object::toString).toList();
 	}
 
-	@Test
-	void examplesAreThoseOfTheGuide() throws IOException {
+	@ParameterizedTest
+	@ValueSource(classes = { KafkaErrorHandlerRecipe.class, KafkaTransactions.class })
+	void examplesOfTheGuideRunWithoutAReport(Class<?> addition) throws Exception {
 		Examples.requireIn(KafkaRecipeTests.class, "guide/events.md", "Kafka");
+		ApplicationContext instance = this.shop.startWithDefaults(".*[.]KafkaAutoConfiguration",
+				List.of(Rewards.class, addition), "spring.kafka.bootstrap-servers=" + this.brokers,
+				"spring.kafka.consumer.auto-offset-reset=earliest", (addition == KafkaTransactions.class)
+						? "spring.kafka.producer.transaction-id-prefix=" + UUID.randomUUID() : "");
+		send(TOPIC, 0, "ann");
+		long duplicate = send(TOPIC, 0, "ann");
+		soon().until(() -> acknowledged(0, duplicate));
+		assertThat(this.shop.points()).isOne();
+		assertThat(reports(instance)).isEmpty();
 	}
 
 	private ApplicationContext start(String backend, boolean transactional, Class<?>... types) {
@@ -334,21 +351,10 @@ class KafkaRecipeTests {
 
 	}
 
-	static class OwnBackOff {
+	static class OwnProcessor extends DefaultAfterRollbackProcessor<Object, Object> {
 
-		@Bean
-		DefaultAfterRollbackProcessor<Object, Object> processor() {
-			return new DefaultAfterRollbackProcessor<>(new FixedBackOff(0, 1));
-		}
-
-	}
-
-	static class OwnRecoverer {
-
-		@Bean
-		DefaultAfterRollbackProcessor<Object, Object> processor() {
-			return new DefaultAfterRollbackProcessor<>((record, failure) -> {
-			});
+		OwnProcessor() {
+			super(new FixedBackOff(0, 1));
 		}
 
 	}
@@ -357,7 +363,7 @@ class KafkaRecipeTests {
 
 		private final Forwards forwards;
 
-		private volatile boolean ended;
+		private final AtomicInteger deliveries = new AtomicInteger();
 
 		Forwarder(Forwards forwards) {
 			this.forwards = forwards;
@@ -367,9 +373,8 @@ class KafkaRecipeTests {
 		void on(String value) {
 			this.forwards.inOwnTransaction();
 			this.forwards.withoutOnce();
-			this.forwards.atMostOnce();
+			this.deliveries.incrementAndGet();
 			this.forwards.inListenersTransaction();
-			this.ended = true;
 		}
 
 	}
@@ -382,7 +387,7 @@ class KafkaRecipeTests {
 			this.kafka = kafka;
 		}
 
-		@DistributedLock(key = "own", mode = LockMode.CORRECTNESS, once = "forever")
+		@DistributedLock(key = "own", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)
 		public void inOwnTransaction() {
 			this.kafka.executeInTransaction((operations) -> operations.send("forwarded", "text")).join();
 		}
@@ -406,16 +411,6 @@ class KafkaRecipeTests {
 		@DistributedLock(key = "job", mode = LockMode.CORRECTNESS, once = "forever")
 		public void withoutListener() {
 			this.kafka.send("forwarded", "text").join();
-		}
-
-	}
-
-	static class Asynchronous {
-
-		@KafkaListener(topics = "${topic}", groupId = "${topic}", autoStartup = "false")
-		@DistributedLock("asynchronous")
-		public CompletableFuture<Void> on(String value) {
-			return CompletableFuture.allOf();
 		}
 
 	}

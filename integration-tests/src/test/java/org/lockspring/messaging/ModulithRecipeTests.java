@@ -23,6 +23,7 @@ import org.lockspring.testing.UsesServer;
 
 import org.springframework.aop.interceptor.AsyncUncaughtExceptionHandler;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.modulith.events.ApplicationModuleListener;
 import org.springframework.modulith.events.IncompleteEventPublications;
@@ -71,6 +72,17 @@ class ModulithRecipeTests {
 	private int incomplete() {
 		return this.shop.jdbc()
 			.queryForObject("SELECT COUNT(*) FROM event_publication WHERE completion_date IS NULL", Integer.class);
+	}
+
+	@Test
+	void exampleRunsWithTheDefaultsAndWithoutAReport() throws Exception {
+		ConfigurableApplicationContext instance = this.shop.startWithDefaults(
+				"org[.]springframework[.]modulith[.]events[.].*", List.of(Loyalty.class, Deliveries.class),
+				"spring.modulith.events.jdbc.schema-initialization.enabled=true");
+		publish(instance);
+		assertThat(outcome(instance)).isEqualTo(RETURNED);
+		assertThat(this.shop.points()).isOne();
+		assertThat(ListenerContract.reports(instance)).isEqualTo("[]");
 	}
 
 	@ParameterizedTest

@@ -15,8 +15,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.LockUnavailableException;
-import org.lockspring.RetryableLockFailures;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.messaging.Inbox.Attempts;
@@ -39,8 +37,6 @@ import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
-import org.springframework.amqp.rabbit.retry.ImmediateRequeueMessageRecoverer;
-import org.springframework.amqp.rabbit.retry.MessageRecoverer;
 import org.springframework.amqp.rabbit.retry.RejectAndDontRequeueRecoverer;
 import org.springframework.amqp.rabbit.retry.RepublishMessageRecoverer;
 import org.springframework.amqp.support.AmqpHeaders;
@@ -53,7 +49,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.messaging.handler.annotation.Header;
 import org.springframework.stereotype.Component;
 import org.springframework.util.ErrorHandler;
-import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -267,10 +262,9 @@ class RabbitListenerTests extends ListenerContract {
 	}
 
 	@ParameterizedTest
-	@ValueSource(classes = { Recipe.class, Requeuing.class })
-	void recovererKeepsABusyMessageAndDeadLettersAFailedOne(Class<?> recoverer) throws Exception {
-		Examples.requireIn(RabbitListenerTests.class, "guide/events.md", "Spring Boot's RabbitMQ retry");
-		String queue = (recoverer == Recipe.class) ? "recovered" : "classic-recovered";
+	@ValueSource(classes = { RejectAndDontRequeueRecoverer.class, Republishing.class })
+	void recovererGetsAFailedMessageAndNoBusyOne(Class<?> recoverer) throws Exception {
+		String queue = (recoverer == Republishing.class) ? "classic-recovered" : "recovered";
 		try (ConfigurableApplicationContext instance = startWithRetry(recoverer)) {
 			Inbox own = instance.getBean(Inbox.class);
 			try (LockLease held = hold(id("busy"))) {
@@ -279,22 +273,12 @@ class RabbitListenerTests extends ListenerContract {
 					own.storeOnce(id("first"));
 					own.storeOnce(held.key());
 				});
-				await().until(() -> Attempts.of(held.key()) > 16);
+				await().until(() -> Attempts.of(held.key()) > 7);
 			}
 			await().until(() -> stored(id("busy")) == 1);
 			play(queue, () -> own.storeOnce(id("poison")));
 			await().until(() -> deadLetters().contains(id("script")));
 			assertThat(reports(instance)).doesNotContain("listener");
-		}
-	}
-
-	@Test
-	void recovererThatSwallowsARefusalIsReported() throws Exception {
-		try (LockLease held = hold(id("busy"));
-				ConfigurableApplicationContext instance = startWithRetry(Republishing.class)) {
-			play("recovered", () -> instance.getBean(Inbox.class).storeOnce(held.key()));
-			await().until(() -> deadLetters().contains(id("script")));
-			await().until(() -> reports(instance).contains("of recovered: the application's own error handling"));
 		}
 	}
 
@@ -368,6 +352,7 @@ class RabbitListenerTests extends ListenerContract {
 			}
 			await().until(() -> instance.getBean(LockRuns.class).findLast("rewards:18").isPresent());
 			assertThat(jdbc.queryForObject("SELECT points FROM customer", Integer.class)).isEqualTo(2);
+			assertThat(reports(instance)).doesNotContain("Rewards", "paid-orders");
 		}
 	}
 
@@ -471,33 +456,6 @@ class RabbitListenerTests extends ListenerContract {
 		@RabbitListener(queues = "classic-recovered")
 		void on(String id) {
 			Inbox.runScript(id);
-		}
-
-	}
-
-	static class Recipe {
-
-		@Bean
-		MessageRecoverer messageRecoverer() {
-			MessageRecoverer others = new RejectAndDontRequeueRecoverer();
-			return (message, failure) -> {
-				Throwable cause = (failure.getCause() != null) ? failure.getCause() : failure;
-				if (RetryableLockFailures.findRefusal(cause) != null || cause instanceof LockUnavailableException) {
-					ReflectionUtils.rethrowRuntimeException(failure);
-				}
-				others.recover(message, failure);
-			};
-		}
-
-	}
-
-	static class Requeuing implements MessageRecoverer {
-
-		@Override
-		public void recover(Message message, Throwable failure) {
-			(new RetryableLockFailures().test(failure.getCause()) ? new ImmediateRequeueMessageRecoverer()
-					: new RejectAndDontRequeueRecoverer())
-				.recover(message, failure);
 		}
 
 	}

@@ -51,10 +51,19 @@ final class Shop implements AutoCloseable {
 	}
 
 	/**
-	 * Start an instance, which refuses every mistake.
+	 * Start an instance.
 	 * @param library matches the auto-configurations of the messaging library
 	 */
 	ConfigurableApplicationContext start(String library, List<Class<?>> beans, String... properties) {
+		return startWithDefaults(library, beans,
+				Stream
+					.concat(Stream.of(LongTtl.PROPERTY, "lock.namespace=shop", "lock.efficiency.backend=memory"),
+							Stream.of(properties))
+					.toArray(String[]::new));
+	}
+
+	/** Start an instance that has only the given properties of the library. */
+	ConfigurableApplicationContext startWithDefaults(String library, List<Class<?>> beans, String... properties) {
 		Class<?>[] automatic = ImportCandidates.load(AutoConfiguration.class, null)
 			.getCandidates()
 			.stream()
@@ -69,9 +78,8 @@ final class Shop implements AutoCloseable {
 					() -> new ObservedJdbc(context.getBean(DataSource.class))))
 			.initializers((GenericApplicationContext context) -> AutoConfigurationPackages.register(context,
 					Shop.class.getPackageName()))
-			.properties(LongTtl.PROPERTY, "spring.main.banner-mode=off", "spring.datasource.url=" + this.url,
-					"spring.datasource.username=sa", "lock.namespace=shop", "lock.efficiency.backend=memory",
-					"lock.on-mistake=fail")
+			.properties("spring.main.banner-mode=off", "spring.application.name=shop",
+					"spring.datasource.url=" + this.url, "spring.datasource.username=sa")
 			.properties(properties)
 			.run();
 		this.instances.add(instance);

@@ -1,20 +1,28 @@
 package org.lockspring.messaging;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.annotation.OnBusy;
 import org.lockspring.testing.UsesServer;
+import reactor.core.publisher.Mono;
 
 import org.springframework.amqp.rabbit.annotation.RabbitHandler;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jms.annotation.JmsListener;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.support.Acknowledgment;
+import org.springframework.scheduling.annotation.Async;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.mockito.Mockito.mock;
 
 /** The reports about listeners that need no broker. */
@@ -40,6 +48,107 @@ class UnprotectedListenerTests {
 			instance.getBean(Listeners.class).manual(mock(Acknowledgment.class));
 			assertThat(ListenerContract.reports(instance)).contains("#manual", "the delivery after a nack is skipped");
 		}
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { KafkaFuture.class, RabbitMono.class, JmsFuture.class })
+	void asynchronousResultIsRefused(Class<?> listener) {
+		assertRefused(listener, "Let it return void or its reply, and wait for its work with join()");
+	}
+
+	@ParameterizedTest
+	@ValueSource(classes = { AsyncMethod.class, AsyncClass.class })
+	void asyncListenerIsRefused(Class<?> listener) {
+		assertRefused(listener, "Remove @Async. For parallel deliveries, add concurrency = \"4\"");
+	}
+
+	private static void assertRefused(Class<?> listener, String remedy) {
+		try (Shop shop = new Shop()) {
+			assertThatException().isThrownBy(() -> shop.startWithDefaults("", List.of(listener)))
+				.withStackTraceContaining(listener.getSimpleName() + "#on")
+				.withStackTraceContaining(remedy);
+		}
+	}
+
+	@Test
+	void listenerStartsIfItIsCorrectedOrMayKeepItsMessageOrDoesNotWantIt() {
+		try (Shop shop = new Shop()) {
+			assertThat(ListenerContract.reports(shop.startWithDefaults("", List.of(Accepted.class))))
+				.contains("#handled(): its result is asynchronous")
+				.doesNotContain("#corrected", "#skipping");
+		}
+	}
+
+	static class KafkaFuture {
+
+		@KafkaListener(topics = "orders")
+		@DistributedLock("orders")
+		public CompletableFuture<Void> on() {
+			return CompletableFuture.allOf();
+		}
+
+	}
+
+	static class RabbitMono {
+
+		@RabbitListener(queues = "orders")
+		@DistributedLock("orders")
+		public Mono<Void> on() {
+			return Mono.empty();
+		}
+
+	}
+
+	static class JmsFuture {
+
+		@JmsListener(destination = "orders")
+		@DistributedLock("orders")
+		public CompletableFuture<Void> on() {
+			return CompletableFuture.allOf();
+		}
+
+	}
+
+	static class AsyncMethod {
+
+		@Async
+		@RabbitListener(queues = "orders")
+		@DistributedLock("orders")
+		public void on() {
+		}
+
+	}
+
+	@Async
+	static class AsyncClass {
+
+		@KafkaListener(topics = "orders")
+		@DistributedLock("orders")
+		public void on() {
+		}
+
+	}
+
+	static class Accepted {
+
+		@KafkaListener(topics = "orders", concurrency = "4")
+		@DistributedLock("orders")
+		public void corrected() {
+			CompletableFuture.allOf().join();
+		}
+
+		@KafkaListener(topics = "orders", errorHandler = "republishing")
+		@DistributedLock("orders")
+		public CompletableFuture<Void> handled() {
+			return CompletableFuture.allOf();
+		}
+
+		@Async
+		@KafkaListener(topics = "orders")
+		@DistributedLock(key = "orders", onBusy = OnBusy.SKIP)
+		public void skipping() {
+		}
+
 	}
 
 	static class Listeners {

@@ -96,12 +96,6 @@ public enum PrivateMember {
 
 	ETCD_CHANNEL("io.etcd.jetcd.impl.ClientConnectionManager", "managedChannel"),
 
-	KAFKA_BACK_OFF("org.springframework.kafka.listener.DefaultAfterRollbackProcessor", "backOff"),
-
-	KAFKA_FAILURE_TRACKER("org.springframework.kafka.listener.FailedRecordProcessor", "failureTracker"),
-
-	KAFKA_RECOVERER("org.springframework.kafka.listener.FailedRecordTracker", "recoverer"),
-
 	RABBIT_EXCEPTION_STRATEGY(movedClass("org.springframework.amqp.listener.ConditionalRejectingErrorHandler",
 			"org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler"), "exceptionStrategy"),
 

@@ -1,6 +1,7 @@
 package org.lockspring.messaging.internal;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -9,6 +10,8 @@ import java.util.stream.Stream;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.annotation.internal.method.PlannedLock;
+import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -32,10 +35,18 @@ public final class EventListeners {
 
 	private static final String KAFKA = "org.springframework.kafka.";
 
+	private static final String AMQP = "org.springframework.amqp.";
+
 	private static final String JMS = "org.springframework.jms.";
 
 	/** The libraries whose containers the starter guards. */
-	private static final List<String> GUARDED = List.of(KAFKA, "org.springframework.amqp.", JMS);
+	private static final List<String> GUARDED = List.of(KAFKA, AMQP, JMS);
+
+	/** Without these, the guard of a library cannot keep a message. */
+	private static final Map<String, List<PrivateMember>> MEMBERS = Map.of(KAFKA,
+			List.of(PrivateMember.KAFKA_RECORD_INTERCEPTOR, PrivateMember.KAFKA_BATCH_INTERCEPTOR), AMQP,
+			List.of(PrivateMember.RABBIT_ADVICE, PrivateMember.RABBIT_ERROR_HANDLER), JMS,
+			List.of(PrivateMember.JMS_METHOD));
 
 	private static final Set<String> ACKNOWLEDGERS = Set.of(KAFKA + "support.Acknowledgment",
 			"com.rabbitmq.client.Channel");
@@ -85,7 +96,7 @@ public final class EventListeners {
 					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
 		}
 		else if (lock.onBusy() == OnBusy.SKIP && isHandler(method)) {
-			// Not certain, because the client may never repeat a request
+			// A warning, because the client may never repeat a request
 			reporter.warn(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
 							+ "can be lost if that one fails",
@@ -99,31 +110,58 @@ public final class EventListeners {
 		if (kind == null) {
 			return;
 		}
-		if (isGuarded(method) && hasErrorHandler(method, kind)) {
+		if (isGuarded(method)) {
+			checkMembers(method, kind, reporter);
+			checkGuarded(method, kind, reporter);
+		}
+		else if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
+			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate forever"
+						.formatted(ClassUtils.getShortName(kind)),
+					CONTAINER_DUTIES
+							+ ". Do not use onBusy = OnBusy.SKIP, which acknowledges a message that has not run");
+		}
+	}
+
+	private static void checkMembers(LockedMethod method, String kind, Reporter reporter) {
+		MEMBERS.entrySet()
+			.stream()
+			.filter((library) -> kind.startsWith(library.getKey()))
+			.flatMap((library) -> library.getValue().stream())
+			.filter(PrivateMember::isMissing)
+			.forEach((member) -> reporter.report(new Report(Risk.UNSUPPORTED_VERSION, true, method.toString(),
+					"this version of %s has no accessible '%s', so %s".formatted(member.type(), member.member(),
+							member.consequence()),
+					"Use an earlier version of that library, or upgrade the lock library")
+				.named(member.member())));
+	}
+
+	private static void checkGuarded(LockedMethod method, String kind, Reporter reporter) {
+		boolean handled = hasErrorHandler(method, kind);
+		if (handled) {
 			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its errorHandler receives the exceptions of its lock before the container does. If that returns "
 							+ "normally, a message whose lock is busy is lost",
 					"Let the handler rethrow an exception whose cause is a LockException or matches RetryableLockFailures");
 		}
-		boolean future = method.completion() != LockedMethod.Completion.RETURN;
-		if (!isGuarded(method)) {
-			if (method.isOnce() || method.locks().stream().anyMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
-				reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
-						"the starter does not know the container of @%s, which may lose a message whose lock is busy, or repeat a duplicate forever"
-							.formatted(ClassUtils.getShortName(kind)),
-						CONTAINER_DUTIES
-								+ ". Do not use onBusy = OnBusy.SKIP, which acknowledges a message that has not run");
-			}
+		if (method.locks().stream().allMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
+			return; // it does not want a message whose lock is busy
 		}
-		else if (future && kind.startsWith(KAFKA)) {
-			reporter.warn(Risk.ASYNC_KAFKA_LISTENER, method.toString(),
-					"Spring Kafka acknowledges a record whose asynchronous result fails, so a busy lock can lose it",
-					"Let the listener do its work before it returns");
+		Risk risk = kind.startsWith(KAFKA) ? Risk.ASYNC_KAFKA_LISTENER : Risk.UNPROTECTED_LISTENER;
+		String parallel = "For parallel deliveries, add concurrency = \"4\" to the listener's annotation";
+		if (annotations(method).isPresent(Async.class)
+				|| MergedAnnotations.from(method.type(), SearchStrategy.TYPE_HIERARCHY).isPresent(Async.class)) {
+			reporter.refuse(risk, method.toString(),
+					"with @Async, its container never learns that its lock was busy, so that message is lost",
+					"Remove @Async. " + parallel);
 		}
-		else if (future || annotations(method).isPresent(Async.class)) {
-			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
-					"it is asynchronous, so a message whose lock is busy is lost, or requeued without a pause",
-					"Let the listener do its work before it returns");
+		else if (method.completion() != LockedMethod.Completion.RETURN) {
+			// Nobody sees whether a handler keeps the message
+			reporter.report(new Report(risk, !handled, method.toString(),
+					"its result is asynchronous, so a message whose lock is busy is " + (kind.startsWith(AMQP)
+							? "rejected, or requeued without a pause until a quorum queue drops it" : "lost"),
+					"Let it return void or its reply, and wait for its work with join(), block() or runBlocking. "
+							+ parallel));
 		}
 	}
 
@@ -145,6 +183,7 @@ public final class EventListeners {
 	 */
 	static void checkBusy(LockedMethod method, boolean skipped, Reporter reporter) {
 		boolean delivered = Delivery.current() != null;
+		// Only a warning, because the other call need not depend on this message
 		if (skipped && delivered && method.isOnceInTransaction() && !isGuarded(method)) {
 			reporter.warn(Risk.SKIPPED_EVENT, method + " onBusy",
 					"SKIP has skipped it for a listener while another call was running, so the message is lost if that one fails",

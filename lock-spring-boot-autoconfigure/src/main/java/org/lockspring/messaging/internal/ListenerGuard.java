@@ -115,6 +115,19 @@ public final class ListenerGuard implements AutoCloseable {
 		return outcome != LockOutcome.NONE && outcome != LockOutcome.INCURABLE;
 	}
 
+	/**
+	 * Return whether a failure is no matter for the application's retries, because its
+	 * message either waits or is a duplicate.
+	 */
+	public boolean settles(Throwable failure) {
+		return switch (outcome(failure)) {
+			case REFUSED, REFUSED_AFTER_COMMIT, MISTAKE -> true;
+			case DUPLICATE -> !delivery().hasMetUncommittedRun();
+			case UNKNOWN -> delivery().hasFailedInOnce();
+			case INCURABLE, NONE -> false;
+		};
+	}
+
 	/** Return whether the listener has started, because its own work was not done. */
 	public boolean hasRun() {
 		return !delivery().isDuplicate();
@@ -138,6 +151,7 @@ public final class ListenerGuard implements AutoCloseable {
 			case REFUSED -> refused(delivery, batch && !mustRollBack);
 			case DUPLICATE -> duplicate(delivery, batch, mustRollBack);
 			case REFUSED_AFTER_COMMIT, UNKNOWN -> committed(delivery, batch && !mustRollBack, outcome, failure);
+			case MISTAKE -> Verdict.REPEAT;
 			case INCURABLE -> {
 				reportCommit(delivery.hasCommitted());
 				yield Verdict.FAIL;
@@ -209,6 +223,17 @@ public final class ListenerGuard implements AutoCloseable {
 		Delivery delivery = delivery();
 		LockOutcome outcome = outcome(failure);
 		Throwable reason = Objects.requireNonNullElse(LockOutcome.lockFailure(failure), failure);
+		// The holder of the lock may be waiting for the rows of an open transaction
+		boolean mayBlock = !TransactionSynchronizationManager.isActualTransactionActive();
+		if (outcome == LockOutcome.MISTAKE) {
+			// Each further delivery would repeat a commit, or use up an attempt
+			boolean held = mayBlock && (counted || delivery.hasCommitted());
+			if (held || delivery.streak() % PAUSES_PER_WARNING == 0) {
+				logger.error("A message of %s is waiting until this error is corrected".formatted(this.sources),
+						reason);
+			}
+			return held ? this.pause.untilStopped() : this.pause.briefly(delivery.streak());
+		}
 		if (outcome.waits() && delivery.streak() % PAUSES_PER_WARNING == QUIET_PAUSES) {
 			logger.warn("A message of %s is waiting for a lock: %s".formatted(this.sources, reason.getMessage()));
 		}
@@ -219,12 +244,11 @@ public final class ListenerGuard implements AutoCloseable {
 					"Raise that limit (max-delivery-attempts on Artemis, delivery-limit of a quorum queue), or give "
 							+ "the lock a waitTime");
 		}
-		// The holder of the lock may be waiting for the rows of an open transaction
-		boolean costly = !TransactionSynchronizationManager.isActualTransactionActive() && switch (outcome) {
+		boolean costly = mayBlock && switch (outcome) {
 			case REFUSED -> counted || delivery.hasCommitted();
 			case REFUSED_AFTER_COMMIT -> true;
 			case UNKNOWN -> delivery.hasFailedInOnce();
-			case DUPLICATE, INCURABLE, NONE -> false;
+			case DUPLICATE, MISTAKE, INCURABLE, NONE -> false;
 		};
 		return costly ? this.pause.untilFree(delivery.streak(), reason) : this.pause.briefly(delivery.streak());
 	}
@@ -273,7 +297,9 @@ public final class ListenerGuard implements AutoCloseable {
 		return LockOutcome.causes(failure);
 	}
 
-	/** Report a risk of this listener. */
+	/**
+	 * Report a risk of this listener. An error would come too late to save its message.
+	 */
 	public void warn(Risk risk, String problem, String remedy) {
 		this.reporter
 			.report(new Report(risk, false, "The listener of " + this.sources, problem, remedy).named(this.sources));

@@ -4,6 +4,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
@@ -13,6 +14,7 @@ import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.TransactionConflict;
 import org.lockspring.internal.NotHeld;
+import org.lockspring.internal.report.Risk;
 
 /**
  * How locks have ended a failed listener. A message waits in more cases than
@@ -32,6 +34,9 @@ enum LockOutcome {
 	/** A lock was lost, and nobody knows how much of the call has committed. */
 	UNKNOWN,
 
+	/** The library has refused a mistake, which a corrected program will not have. */
+	MISTAKE,
+
 	/** No waiting helps, as with a sender's stale token or an expired named lock. */
 	INCURABLE,
 
@@ -47,6 +52,9 @@ enum LockOutcome {
 	 * that the application takes a duplicate for a failure
 	 */
 	static LockOutcome of(Throwable failure, Class<? extends Throwable> wrapper) {
+		if (causes(failure).anyMatch(LockOutcome::isMistake)) {
+			return MISTAKE;
+		}
 		Throwable lock = lockFailure(failure);
 		if (lock != null && NotHeld.marks(lock)) {
 			return INCURABLE;
@@ -68,9 +76,15 @@ enum LockOutcome {
 		return (refusal != null || lock instanceof LockUnavailableException) ? REFUSED : INCURABLE;
 	}
 
+	/** A blank id is a fault of one message, which must not hold up the others. */
+	private static boolean isMistake(Throwable failure) {
+		return failure instanceof InvalidLockDefinitionException refusal
+				&& !refusal.getRemedy().contains(Risk.BLANK_KEY_PART.property());
+	}
+
 	/** Return whether the message waits, without a limit. */
 	boolean waits() {
-		return this == REFUSED || this == REFUSED_AFTER_COMMIT;
+		return this == REFUSED || this == REFUSED_AFTER_COMMIT || this == MISTAKE;
 	}
 
 	/** The outermost one decides: a sender's stale token stays stale. */

@@ -65,6 +65,14 @@ final class RefusalPause {
 		return isRunning();
 	}
 
+	/**
+	 * Wait for the end of the container.
+	 * @return {@code false}
+	 */
+	boolean untilStopped() {
+		return pause(Long.MAX_VALUE);
+	}
+
 	private boolean persists(Throwable refusal) {
 		String key = (refusal instanceof LockNotAcquiredException busy) ? busy.getKey() : null;
 		try {

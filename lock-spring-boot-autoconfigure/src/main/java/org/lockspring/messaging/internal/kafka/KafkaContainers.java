@@ -1,21 +1,23 @@
 package org.lockspring.messaging.internal.kafka;
 
-import java.util.NoSuchElementException;
-
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
 import org.lockspring.messaging.internal.ContainerGuard;
 import org.lockspring.messaging.internal.ListenerGuards;
 
 import org.springframework.kafka.KafkaException;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
+import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
-import org.springframework.kafka.listener.SeekUtils;
+import org.springframework.kafka.listener.DefaultErrorHandler;
+import org.springframework.kafka.listener.DelegatingMessageListener;
+import org.springframework.kafka.listener.adapter.AsyncRepliesAware;
 
-/** Replaces the default error handling of a container, and keeps the application's. */
+/**
+ * Leads the exceptions of locks past Spring Kafka's retries, and leaves any other error
+ * handling as it is.
+ */
 public final class KafkaContainers {
 
 	private KafkaContainers() {
@@ -30,55 +32,49 @@ public final class KafkaContainers {
 		ContainerProperties properties = container.getContainerProperties();
 		boolean transactional = properties.getKafkaAwareTransactionManager() != null
 				|| properties.getTransactionManager() != null;
-		DefaultAfterRollbackProcessor<? super K, ? super V> former = transactional
-				? defaultProcessor(container, guards.reporter()) : null;
-		boolean ownHandling = container.getCommonErrorHandler() != null || (transactional && former == null);
+		CommonErrorHandler handler = container.getCommonErrorHandler();
+		boolean known = (handler == null || isKnown(handler, properties, transactional)) && (!transactional
+				|| container.getAfterRollbackProcessor().getClass() == DefaultAfterRollbackProcessor.class);
 		ContainerGuard guard = guards.create(topics(container), KafkaException.class, container::isRunning);
-		KafkaDeliveries<K, V> deliveries = new KafkaDeliveries<>(guard, properties.getAckMode(), ownHandling);
+		KafkaDeliveries<K, V> deliveries = new KafkaDeliveries<>(guard, properties.getAckMode(), !known);
 		deliveries.addTo(container);
-		if (ownHandling) {
+		if (!known) {
 			return;
 		}
-		if (former == null) {
-			container.setCommonErrorHandler(new LockErrorHandler(deliveries, properties));
+		if (!transactional) {
+			container.setCommonErrorHandler(new LockErrorHandler(
+					(handler != null) ? handler : new DefaultErrorHandler(), deliveries, properties));
 			return;
+		}
+		if (handler != null) {
+			container.setCommonErrorHandler(new RollingBackErrorHandler(handler, deliveries));
 		}
 		@SuppressWarnings("unchecked") // it only passes records on
-		DefaultAfterRollbackProcessor<K, V> others = (DefaultAfterRollbackProcessor<K, V>) former;
+		DefaultAfterRollbackProcessor<K, V> others = (DefaultAfterRollbackProcessor<K, V>) container
+			.getAfterRollbackProcessor();
 		container.setAfterRollbackProcessor(new LockRollbackProcessor<>(others, deliveries,
 				PrivateMember.KAFKA_INTERCEPTS_FIRST.get(container).orElse(false).equals(true)));
+	}
+
+	/**
+	 * Return whether a handler only counts attempts, as that of retry topics does. A
+	 * subclass may do anything. Without seeks, no exception of a handler rolls back, and
+	 * a seek for an asynchronous failure would repeat the records after it.
+	 */
+	private static boolean isKnown(CommonErrorHandler handler, ContainerProperties properties, boolean transactional) {
+		return handler.getClass() == DefaultErrorHandler.class && (!transactional || handler.seeksAfterHandling())
+				&& !isAsynchronous(properties.getMessageListener());
+	}
+
+	private static boolean isAsynchronous(@Nullable Object listener) {
+		return (listener instanceof DelegatingMessageListener<?> wrapper) ? isAsynchronous(wrapper.getDelegate())
+				: listener instanceof AsyncRepliesAware aware && aware.isAsyncReplies();
 	}
 
 	private static String topics(AbstractMessageListenerContainer<?, ?> container) {
 		String[] topics = container.getContainerProperties().getTopics();
 		return (topics != null && topics.length > 0) ? String.join(", ", topics)
 				: String.valueOf(container.getListenerId());
-	}
-
-	/** A container always has a processor, and no method tells who has created it. */
-	private static <K, V> @Nullable DefaultAfterRollbackProcessor<? super K, ? super V> defaultProcessor(
-			AbstractMessageListenerContainer<K, V> container, Reporter reporter) {
-		try {
-			return (container
-				.getAfterRollbackProcessor() instanceof DefaultAfterRollbackProcessor<? super K, ? super V> processor
-					&& processor.getClass() == DefaultAfterRollbackProcessor.class
-					&& SeekUtils.DEFAULT_BACK_OFF.equals(PrivateMember.KAFKA_BACK_OFF.get(processor).orElseThrow())
-					&& recoverer(processor) == recoverer(new DefaultAfterRollbackProcessor<>())) ? processor : null;
-		}
-		catch (NoSuchElementException ex) {
-			reporter.warn(Risk.UNSUPPORTED_VERSION, "spring-kafka",
-					"the after-rollback processor of this version cannot be examined, and the default one drops a "
-							+ "record whose lock is busy",
-					"If a listener uses locks, declare a DefaultAfterRollbackProcessor bean with a back-off");
-			return null;
-		}
-	}
-
-	private static Class<?> recoverer(Object processor) {
-		return PrivateMember.KAFKA_FAILURE_TRACKER.get(processor)
-			.flatMap(PrivateMember.KAFKA_RECOVERER::get)
-			.orElseThrow()
-			.getClass();
 	}
 
 }

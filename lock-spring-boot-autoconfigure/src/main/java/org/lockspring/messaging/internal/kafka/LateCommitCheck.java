@@ -4,12 +4,14 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.kafka.clients.producer.Producer;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.once.internal.RunScope;
 
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -51,14 +53,45 @@ public final class LateCommitCheck implements MethodInterceptor {
 		}
 		else if (operation.equals("send") && method != null && !this.nested
 				&& TransactionSynchronizationManager.hasResource(this.factory)) {
-			// A failed call would lose the listener's record as well, so this only warns
-			this.reporter.warn(Risk.LATE_KAFKA_COMMIT, method + " once",
-					"it sends a record in a Kafka transaction that commits after the database. If that commit fails, "
-							+ "the record is lost, because the next call is skipped as a duplicate",
-					"Write the record to an outbox table, or send it with KafkaTemplate.executeInTransaction, which "
-							+ "commits first and may therefore send it twice");
+			LateSend send = new LateSend(method, this.reporter);
+			if (TransactionSynchronizationManager.isSynchronizationActive()) {
+				TransactionSynchronizationManager.registerSynchronization(send);
+			}
+			else {
+				send.report(false);
+			}
 		}
 		return invocation.proceed();
+	}
+
+	/**
+	 * Refuses the commit of the database. The method could catch an exception of the
+	 * send, and would then lose the record for certain.
+	 */
+	private record LateSend(Object method, Reporter reporter) implements TransactionSynchronization {
+
+		@Override
+		public void beforeCommit(boolean readOnly) {
+			report(this.reporter.isFailing());
+		}
+
+		/** A record that a callback of the commit sends comes too late for a refusal. */
+		@Override
+		public void afterCompletion(int status) {
+			if (status == STATUS_COMMITTED) {
+				report(false);
+			}
+		}
+
+		void report(boolean fail) {
+			this.reporter.report(new Report(Risk.LATE_KAFKA_COMMIT, true, this.method + " once",
+					"it sends a record in a Kafka transaction that commits after the database. If that commit fails, "
+							+ "the record is lost, because the next call is skipped as a duplicate",
+					"Write the record to an outbox table. Or send it with kafka.executeInTransaction((operations) -> "
+							+ "operations.send(...)), which commits first and may therefore send it twice"),
+					fail);
+		}
+
 	}
 
 }

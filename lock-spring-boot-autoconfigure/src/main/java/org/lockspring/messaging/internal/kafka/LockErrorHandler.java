@@ -1,13 +1,12 @@
 package org.lockspring.messaging.internal.kafka;
 
-import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.messaging.internal.ListenerGuard;
 import org.lockspring.messaging.internal.Verdict;
@@ -19,18 +18,15 @@ import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.KafkaBackoffException;
 import org.springframework.kafka.listener.MessageListenerContainer;
-import org.springframework.kafka.support.TopicPartitionOffset;
 import org.springframework.util.backoff.FixedBackOff;
 
 /**
- * Carries out the verdict on the outcome of a lock. Every other failure goes to an
- * unchanged default handler, which drops a record after ten attempts without a pause.
+ * Carries out the verdict on the outcome of a lock. Every other failure goes to the
+ * unchanged handler that the container would have without the library.
  */
-final class LockErrorHandler implements CommonErrorHandler {
+final class LockErrorHandler extends ForwardingErrorHandler {
 
 	private final KafkaDeliveries<?, ?> deliveries;
-
-	private final DefaultErrorHandler ordinary = new DefaultErrorHandler();
 
 	private final DefaultErrorHandler acknowledging = new DefaultErrorHandler((record, failure) -> {
 	}, new FixedBackOff(0, 0));
@@ -42,7 +38,8 @@ final class LockErrorHandler implements CommonErrorHandler {
 				KafkaDeliveries.partition(record), "", 0);
 	}, new FixedBackOff(0, 0));
 
-	LockErrorHandler(KafkaDeliveries<?, ?> deliveries, ContainerProperties properties) {
+	LockErrorHandler(CommonErrorHandler ordinary, KafkaDeliveries<?, ?> deliveries, ContainerProperties properties) {
+		super(ordinary);
 		this.deliveries = deliveries;
 		// For MANUAL_IMMEDIATE. With asyncAcks, the container commits in order
 		this.acknowledging.setCommitRecovered(!properties.isAsyncAcks());
@@ -55,11 +52,34 @@ final class LockErrorHandler implements CommonErrorHandler {
 	}
 
 	@Override
+	public boolean handleOne(Exception failure, ConsumerRecord<?, ?> record, Consumer<?, ?> consumer,
+			MessageListenerContainer container) {
+		Verdict verdict = judge(failure, 1, consumer).verdict();
+		return (verdict == Verdict.FAIL) ? this.ordinary.handleOne(failure, record, consumer, container)
+				: verdict == Verdict.ACKNOWLEDGE;
+	}
+
+	@Override
 	public void handleBatch(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
 			MessageListenerContainer container, Runnable listener) {
+		handle(failure, batch, consumer, container, listener,
+				(replay) -> this.ordinary.handleBatch(failure, batch, consumer, container, replay));
+	}
+
+	@Override
+	public <K, V> ConsumerRecords<K, V> handleBatchAndReturnRemaining(Exception failure, ConsumerRecords<?, ?> batch,
+			Consumer<?, ?> consumer, MessageListenerContainer container, Runnable listener) {
+		AtomicReference<ConsumerRecords<K, V>> remaining = new AtomicReference<>(ConsumerRecords.empty());
+		handle(failure, batch, consumer, container, listener, (replay) -> remaining
+			.set(this.ordinary.handleBatchAndReturnRemaining(failure, batch, consumer, container, replay)));
+		return Objects.requireNonNull(remaining.get());
+	}
+
+	private void handle(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
+			MessageListenerContainer container, Runnable listener, OrdinaryPath path) {
 		Judged last = judge(failure, batch.count(), consumer);
 		if (last.verdict() == Verdict.FAIL) {
-			last = retry(failure, batch, consumer, container, listener);
+			last = retry(path, batch, consumer, listener);
 		}
 		if (last == null) {
 			return;
@@ -80,10 +100,10 @@ final class LockErrorHandler implements CommonErrorHandler {
 	 * Take the ordinary path, which replays the batch and finally drops it.
 	 * @return the outcome of a lock that has ended the replays; {@code null} if none has
 	 */
-	private @Nullable Judged retry(Exception failure, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
-			MessageListenerContainer container, Runnable listener) {
+	private @Nullable Judged retry(OrdinaryPath path, ConsumerRecords<?, ?> batch, Consumer<?, ?> consumer,
+			Runnable listener) {
 		AtomicReference<@Nullable Judged> outcome = new AtomicReference<>();
-		this.ordinary.handleBatch(failure, batch, consumer, container, () -> {
+		path.take(() -> {
 			try {
 				listener.run();
 			}
@@ -145,36 +165,10 @@ final class LockErrorHandler implements CommonErrorHandler {
 		return failure instanceof KafkaException wrapped && wrapped.contains(BatchListenerFailedException.class);
 	}
 
-	@Override
-	public void handleOtherException(Exception failure, Consumer<?, ?> consumer, MessageListenerContainer container,
-			boolean batchListener) {
-		this.ordinary.handleOtherException(failure, consumer, container, batchListener);
-	}
+	private interface OrdinaryPath {
 
-	@Override
-	public boolean seeksAfterHandling() {
-		return this.ordinary.seeksAfterHandling();
-	}
+		void take(Runnable replay);
 
-	@Override
-	public boolean deliveryAttemptHeader() {
-		return this.ordinary.deliveryAttemptHeader();
-	}
-
-	@Override
-	public int deliveryAttempt(TopicPartitionOffset offset) {
-		return this.ordinary.deliveryAttempt(offset);
-	}
-
-	@Override
-	public void onPartitionsAssigned(Consumer<?, ?> consumer, Collection<TopicPartition> partitions,
-			Runnable publishPause) {
-		this.ordinary.onPartitionsAssigned(consumer, partitions, publishPause);
-	}
-
-	@Override
-	public void clearThreadState() {
-		this.ordinary.clearThreadState();
 	}
 
 	private record Judged(Exception failure, Verdict verdict) {

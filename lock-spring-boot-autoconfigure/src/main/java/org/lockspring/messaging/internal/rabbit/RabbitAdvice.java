@@ -3,6 +3,7 @@ package org.lockspring.messaging.internal.rabbit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -41,7 +42,7 @@ public final class RabbitAdvice implements MethodInterceptor {
 	/** Guard a container before its start. */
 	public static void addTo(AbstractMessageListenerContainer container, ListenerGuards guards) {
 		PrivateMember.RABBIT_ADVICE.get(container).filter((own) -> !container.isRunning()).ifPresent((own) -> {
-			List<Advice> chain = new ArrayList<>(List.of((Advice[]) own));
+			List<Advice> chain = new ArrayList<>(Stream.of((Advice[]) own).map(RetryBypass::around).toList());
 			if (!chain.isEmpty()) {
 				chain.add((MethodInterceptor) RabbitDelivery::reachListener);
 			}

@@ -56,6 +56,9 @@ final class RabbitDelivery {
 	/** The listener's latest exception, as the application's advice has received it. */
 	private volatile @Nullable Throwable thrown;
 
+	/** Whether the failure of this attempt has bypassed a retry. */
+	private volatile boolean takenFromRetry;
+
 	@SuppressWarnings("unchecked")
 	RabbitDelivery(ProxyMethodInvocation invocation, AbstractMessageListenerContainer container, ContainerGuard guard,
 			boolean ownHandler, ObservedChannels channels) {
@@ -73,10 +76,15 @@ final class RabbitDelivery {
 		this.settlements = new Settlements(this.channel, this.mode, this.received);
 	}
 
+	static @Nullable RabbitDelivery of(MethodInvocation invocation) {
+		return (invocation instanceof ProxyMethodInvocation proxied
+				&& proxied.getUserAttribute(ATTRIBUTE) instanceof RabbitDelivery delivery) ? delivery : null;
+	}
+
 	/** Call the listener behind the application's advice, which may hide its failure. */
 	static @Nullable Object reachListener(MethodInvocation invocation) throws Throwable {
-		if (!(invocation instanceof ProxyMethodInvocation proxied
-				&& proxied.getUserAttribute(ATTRIBUTE) instanceof RabbitDelivery delivery)) {
+		RabbitDelivery delivery = of(invocation);
+		if (delivery == null) {
 			return invocation.proceed();
 		}
 		delivery.thrown = null;
@@ -91,6 +99,16 @@ final class RabbitDelivery {
 			index.rewind();
 			throw ex;
 		}
+	}
+
+	/** Take over a failure that must not use up the attempts of a retry. */
+	boolean takesFromRetry(Throwable failure) {
+		this.takenFromRetry = this.guard.settles(failure) && !isDecided(failure);
+		if (this.takenFromRetry) {
+			// A stateful retry marks a redelivery without an id, whose failure is fatal
+			this.received.forEach((message) -> message.getMessageProperties().setFinalRetryForMessageWithNoId(false));
+		}
+		return this.takenFromRetry;
 	}
 
 	void deliver() throws Throwable {
@@ -109,7 +127,8 @@ final class RabbitDelivery {
 		while ((failure = attempt(open)) != null) {
 			int delivered = open.size();
 			open = this.settlements.open(open);
-			if (this.ownHandler || isDecided(failure)) {
+			// A handler behind a retry expects only the messages that have exhausted it
+			if ((this.ownHandler && !this.takenFromRetry) || isDecided(failure)) {
 				if (this.ownHandler || !isKept(failure, open)) {
 					this.guard.passOn(failure);
 				}
@@ -126,7 +145,8 @@ final class RabbitDelivery {
 						}
 						throw requeuing(failure, open);
 					}
-					if (this.transacted || (this.guard.shouldMakeWay() && this.settlements.canRequeue(open))) {
+					if (this.transacted
+							|| (!this.ownHandler && this.guard.shouldMakeWay() && this.settlements.canRequeue(open))) {
 						if (!this.settlements.requeue(open, this.transacted) || this.transacted) {
 							throw requeuing(failure, open);
 						}
@@ -185,6 +205,7 @@ final class RabbitDelivery {
 	/** Call the listener, and return its exception. */
 	private @Nullable Throwable attempt(List<Message> messages) throws IOException {
 		Delivery delivery = this.guard.begin(List.of());
+		this.takenFromRetry = false;
 		// Spring AMQP itself rejects those of a batch that it cannot convert
 		Object exposed = (this.mode.isManual() || this.batch)
 				? this.channels.observe(this.channel, this.settlements.observer(delivery)) : this.channel;
@@ -243,7 +264,10 @@ final class RabbitDelivery {
 	 * Any other outer type restarts the consumer, which costs its messages a delivery.
 	 */
 	@SuppressWarnings("removal") // Spring Boot 3 lacks its successor
-	private static AmqpException requeuing(Throwable failure, List<Message> messages) {
+	private AmqpException requeuing(Throwable failure, List<Message> messages) {
+		if (this.ownHandler) {
+			this.guard.passOn(failure);
+		}
 		return new ListenerExecutionFailedException(
 				"The listener could not acquire or keep its lock, so it "
 						+ "asks the broker to deliver the message again",
