@@ -75,6 +75,7 @@
 		<mybatis-spring.version>4.0.0</mybatis-spring.version>
 		<mongo-java-server.version>1.47.0</mongo-java-server.version>
 		<nullaway.version>0.14.3</nullaway.version>
+		<p6spy.version>3.9.1</p6spy.version>
 		<properties-plugin.version>1.2.1</properties-plugin.version>
 		<redisson.version>4.7.0</redisson.version>
 		<resilience4j.version>2.3.0</resilience4j.version>

@@ -362,6 +362,11 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
+					<groupId>org.quartz-scheduler</groupId>
+					<artifactId>quartz</artifactId>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
 					<groupId>net.javacrumbs.shedlock</groupId>
 					<artifactId>shedlock-provider-jdbc-template</artifactId>
 					<scope>test</scope>
@@ -551,6 +556,12 @@
 					<groupId>net.ttddyy</groupId>
 					<artifactId>datasource-proxy</artifactId>
 					<version>${datasource-proxy.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
+					<groupId>p6spy</groupId>
+					<artifactId>p6spy</artifactId>
+					<version>${p6spy.version}</version>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

@@ -44,6 +44,13 @@ public enum PrivateMember {
 	DYNAMIC_DATA_SOURCE("com.baomidou.dynamic.datasource.ds.AbstractRoutingDataSource", "determineDataSource()",
 			"locks fail on a dynamic DataSource"),
 
+	P6SPY_TARGET("com.p6spy.engine.spy.P6DataSource", "realDataSource"),
+
+	PROXY_DATA_SOURCE_TARGET("net.ttddyy.dsproxy.support.ProxyDataSource", "dataSource"),
+
+	/** Public, but the library is no dependency. */
+	JDBC_PROXY_TARGET("net.ttddyy.dsproxy.proxy.ProxyJdbcObject", "getTarget()"),
+
 	SQL_RESTRICTION("org.hibernate.persister.entity.AbstractEntityPersister", "sqlWhereStringTemplate",
 			"an entity that its @SQLRestriction hides counts as deleted"),
 

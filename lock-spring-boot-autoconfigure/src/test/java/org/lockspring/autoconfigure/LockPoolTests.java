@@ -33,8 +33,6 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -133,22 +131,11 @@ class LockPoolTests {
 		assertThat(output).contains("-locks - Shutdown completed").doesNotContain("@LockDataSource");
 	}
 
-	@Test
-	void poolBehindAWrapperIsSharedAndReportedOnce(CapturedOutput output) {
-		this.application.withBean("dataSource", DataSource.class, () -> new DelegatingDataSource(pool(h2(), 2)))
-			.run((context) -> {
-				context.getBean(LockTemplate.class).execute("k", (lease) -> null);
-				assertThat(new JdbcTemplate(context.getBean(DataSource.class))
-					.queryForObject("SELECT count(*) FROM lock_entry", Integer.class)).isEqualTo(1);
-			});
-		assertThat(output.getOut().split("@LockDataSource", -1)).hasSize(2);
-	}
-
 	private static Stream<DataSource> notDerivable() {
 		HikariDataSource unnamed = new HikariDataSource();
 		unnamed.setJdbcUrl("jdbc:h2:mem:;MODE=MariaDB");
 		unnamed.setMaximumPoolSize(1);
-		return Stream.of(new DelegatingDataSource(pool(h2(), 1)), unnamed);
+		return Stream.of(new WrappedPoolTests.OwnWrapper(pool(h2(), 1)), unnamed);
 	}
 
 	@ParameterizedTest

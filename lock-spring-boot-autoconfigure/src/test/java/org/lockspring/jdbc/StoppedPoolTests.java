@@ -109,9 +109,9 @@ class StoppedPoolTests {
 	@Test
 	void leaseIsReleasedInPreDestroyThroughASuspendedPoolThatHasNoCopy() {
 		DataSource database = PostgresServer.freshDatabase();
-		application(database)
-			.withBean("wrapper", DataSource.class, () -> new DelegatingDataSource(this.pool),
-					(bean) -> bean.setPrimary(true))
+		application(database).withPropertyValues("lock.intended.shared-pool=jdbc")
+			.withBean("wrapper", DataSource.class, () -> new DelegatingDataSource(this.pool) {
+			}, (bean) -> bean.setPrimary(true))
 			.withBean(Holder.class)
 			.run((context) -> {
 				try {

@@ -97,8 +97,8 @@ public final class LockFailure {
 				? "End the transaction that has locked its row in the table " + table
 				: "Check spring.datasource.* and the server";
 		if (ex instanceof CannotGetJdbcConnectionException) {
-			advice += ". If it accepts connections, limit the wait for silent ones: set PostgreSQL's loginTimeout, "
-					+ "and the validation-timeout of a pool that the locks share";
+			advice += ". If it accepts connections, limit the wait for silent ones: on a Druid pool, a shared "
+					+ "pool or a @LockDataSource, set PostgreSQL's loginTimeout and the pool's validation timeout";
 		}
 		return (remedy != null) ? new LockUnavailableException(message + remedy, error, false)
 				: new LockUnavailableException(message + advice, error, true);

@@ -9,6 +9,7 @@ import java.util.concurrent.Callable;
 
 import javax.sql.DataSource;
 
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.internal.PrivateMember;
 
 import org.springframework.core.InfrastructureProxy;
@@ -125,13 +126,16 @@ public final class Routing {
 	/**
 	 * Open a connection, or choose a database, as if the caller's transaction could
 	 * write. A routing data source may choose a replica for a read-only transaction.
-	 * @throws SQLException with the state "not connected", for any failure
+	 * @throws SQLException with the state "not connected", for any failure but a refusal
 	 */
 	public static <T> T forWriting(Callable<T> opening) throws SQLException {
 		boolean readOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
 		TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
 		try {
 			return opening.call();
+		}
+		catch (InvalidLockDefinitionException ex) {
+			throw ex;
 		}
 		catch (Exception ex) {
 			throw new SQLTransientConnectionException(ex.getMessage(), "08001", ex);

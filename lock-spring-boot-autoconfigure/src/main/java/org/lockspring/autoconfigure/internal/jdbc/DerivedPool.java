@@ -110,6 +110,7 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		HikariDataSource pool = new HikariDataSource();
 		if (application instanceof HikariDataSource origin) {
 			origin.copyStateTo(pool);
+			PostgreSqlLogins.limit(pool, timeout);
 		}
 		else {
 			pool.setDataSource(new DruidConnections(application));

@@ -6,8 +6,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 import javax.sql.DataSource;
 
-import org.lockspring.jdbc.internal.FencedDataSource;
-
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -39,7 +37,7 @@ public final class DerivedPools implements SmartLifecycle, AopInfrastructureBean
 	 * @param timeout how long to wait for a connection
 	 */
 	public DataSource derive(DataSource application, Duration timeout) {
-		DataSource origin = (application instanceof FencedDataSource fenced) ? fenced.getWrappedObject() : application;
+		DataSource origin = PoolWrappers.beneath(application);
 		if (!HIKARI || !DerivedPool.canCopy(origin)) {
 			return application;
 		}
@@ -49,7 +47,7 @@ public final class DerivedPools implements SmartLifecycle, AopInfrastructureBean
 
 	/** Return whether only a wrapper prevents a copy. Does not connect. */
 	boolean isHiddenBy(DataSource wrapper) {
-		return HIKARI && DerivedPool.isHiddenBy(wrapper);
+		return HIKARI && DerivedPool.isHiddenBy(PoolWrappers.beneath(wrapper));
 	}
 
 	private DerivedPool copy(DataSource origin, String name, Duration timeout) {

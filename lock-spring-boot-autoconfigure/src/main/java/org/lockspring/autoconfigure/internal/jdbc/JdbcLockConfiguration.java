@@ -59,13 +59,17 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 			ObjectProvider<CallerContext> contexts, DerivedPools copies, Reporter reporter) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
+		if (marked != null) {
+			return new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout());
+		}
+		DataSource application = dataSource.getObject();
 		LockPools derived = new LockPools(copies,
 				new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()), jdbc.timeout(), contexts,
-				reporter, properties.efficiency().backend() == LockBackendType.JDBC
-						|| properties.correctness().backend() == LockBackendType.JDBC);
-		return (marked != null)
-				? new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout())
-				: new JdbcLockBackend(dataSource.getObject(), tables, derived, jdbc.retention(), jdbc.timeout());
+				reporter,
+				properties.efficiency().backend() == LockBackendType.JDBC
+						|| properties.correctness().backend() == LockBackendType.JDBC,
+				PoolWrappers.routes(application));
+		return new JdbcLockBackend(application, tables, derived, jdbc.retention(), jdbc.timeout());
 	}
 
 	@Bean

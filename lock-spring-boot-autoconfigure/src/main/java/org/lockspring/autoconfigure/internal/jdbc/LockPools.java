@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -39,17 +38,19 @@ import org.springframework.util.function.SingletonSupplier;
  * @param contexts may keep an idle connection of the application's pool
  * @param named whether a property names the backend. If it is only the fallback, the
  * application may never use it
+ * @param routed whether a router chooses the database
  */
 record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Duration timeout,
-		ObjectProvider<CallerContext> contexts, Reporter reporter, boolean named) implements UnaryOperator<DataSource> {
+		ObjectProvider<CallerContext> contexts, Reporter reporter, boolean named,
+		boolean routed) implements UnaryOperator<DataSource> {
 
 	private static final Log logger = LogFactory.getLog(LockPools.class);
 
 	/**
 	 * Return a pool for the database of the application's data source, or that data
-	 * source itself if no pool can be derived from it. A subclass or a wrapper may
-	 * prepare its connections, for example with a schema, which a derived pool would not
-	 * do.
+	 * source itself if no pool can be derived from it. A subclass or an unknown wrapper
+	 * may prepare its connections, for example with a schema, which a derived pool would
+	 * not do.
 	 */
 	@Override
 	public DataSource apply(DataSource application) {
@@ -91,16 +92,18 @@ record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Du
 		};
 	}
 
-	/** Not certain, because the pool may never be full. */
-	private static Report hiddenPool(DataSource wrapper) {
-		return new Report(Risk.SHARED_POOL, false, "The backend 'jdbc'",
-				("its locks share the application's connections, because a wrapper of the DataSource (%s), "
-						+ "as for tracing or SQL logging, keeps them from copying its pool. While that pool is full, "
+	/** With a router it is a warning, because one pool would move the tenants' locks. */
+	private Report hiddenPool(DataSource wrapper) {
+		return new Report(Risk.SHARED_POOL, !this.routed, "The backend 'jdbc'",
+				("its locks share the application's connections, because a wrapper of the DataSource (%s) "
+						+ "keeps them from copying its pool. While that pool is full, "
 						+ "locks are not renewed, so two holders can run at once, and open transactions get no lock")
-					.formatted(wrapper.getClass().getName()),
-				"Declare a second, small pool for the same database and schema as a DataSource bean, with "
-						+ "@Bean(defaultCandidate = false) and @LockDataSource. If the wrapper chooses a tenant, that "
-						+ "moves the locks, so stop all instances for the change")
+					.formatted((this.routed ? wrapper : PoolWrappers.beneath(wrapper)).getClass().getName()),
+				"Declare a second pool for the same database and schema: @Bean(defaultCandidate = false) "
+						+ "@LockDataSource DataSource lockDataSource(DataSourceProperties properties) { return "
+						+ "properties.initializeDataSourceBuilder().build(); }. It ignores spring.datasource.hikari.*, so "
+						+ "repeat a schema that is set there. If the wrapper chooses a tenant, the new pool moves the "
+						+ "locks, so stop all instances for the change")
 			.named("jdbc");
 	}
 
@@ -111,21 +114,23 @@ record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Du
 
 		private final DerivedPools pools;
 
-		private final AtomicReference<@Nullable Runnable> onFirstUse;
+		/** Stays until it succeeds, so that every lock is refused. */
+		private volatile @Nullable Runnable onFirstUse;
 
 		SharedPool(DataSource application, ObjectProvider<CallerContext> contexts, DerivedPools pools,
 				Runnable onFirstUse) {
 			super(application);
-			this.onFirstUse = new AtomicReference<>(onFirstUse);
+			this.onFirstUse = onFirstUse;
 			this.pools = pools;
 			this.contexts = SingletonSupplier.of(() -> contexts.stream().toList());
 		}
 
 		@Override
 		public Connection getConnection() throws SQLException {
-			Runnable first = this.onFirstUse.getAndSet(null);
+			Runnable first = this.onFirstUse;
 			if (first != null) {
 				first.run();
+				this.onFirstUse = null;
 			}
 			// Other threads, such as those of renewals, must not wait for the bean
 			// factory
