@@ -99,6 +99,17 @@ public enum PrivateMember {
 	LETTUCE_PROVIDER("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory$SharedConnection",
 			"connectionProvider"),
 
+	EXECUTOR_WAITS("org.springframework.scheduling.concurrent.ExecutorConfigurationSupport",
+			"waitForTasksToCompleteOnShutdown"),
+
+	EXECUTOR_PERIOD("org.springframework.scheduling.concurrent.ExecutorConfigurationSupport", "awaitTerminationMillis"),
+
+	EXECUTOR_POOL("org.springframework.scheduling.concurrent.ExecutorConfigurationSupport", "executor"),
+
+	EXECUTOR_TIMEOUT("org.springframework.core.task.SimpleAsyncTaskExecutor", "taskTerminationTimeout"),
+
+	EXECUTOR_THREADS("org.springframework.core.task.SimpleAsyncTaskExecutor", "activeThreads"),
+
 	ETCD_CONNECTIONS("io.etcd.jetcd.impl.ClientImpl", "connectionManager"),
 
 	ETCD_CHANNEL("io.etcd.jetcd.impl.ClientConnectionManager", "managedChannel"),
