@@ -82,7 +82,8 @@ class RequestCountTests {
 		private Instance instance(String backend) {
 			return this.instances.computeIfAbsent(backend,
 					(absent) -> closeAtTheEnd(new Instance(Instance.pool(this.requests.database(), 4), backend,
-							JpaUsers.PROPERTY, "lock.fencing.jdbc.terminate-stale-transactions=true")));
+							JpaUsers.PROPERTY, "lock.intended.shared-once-key=*", "lock.intended.key-in-two-stores=*",
+							"lock.fencing.jdbc.terminate-stale-transactions=true")));
 		}
 
 		/**
@@ -108,7 +109,7 @@ class RequestCountTests {
 				joining,       memory,      1,    0,     6,   11,  10
 				joining,       memory,      5,    0,     17,  35,  34
 				separate,      memory,      1,    0,     4,   11,  9
-				once,          memory,      1,    0,     7,   11,  10
+				once,          memory,      1,    0,     8,   12,  11
 				correct,       jdbc,        1,    0,     6,   11,  9
 				correct,       transaction, 1,    0,     4,   9,   8
 				correct,       transaction, 5,    1,     13,  29,  28

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 
+import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RivalSearch;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
@@ -20,6 +21,9 @@ final class RunHistory {
 
 	/** Enough for the current period and the one before it, under several schedules. */
 	private static final int LATEST = 10;
+
+	/** Stored periods are compared as texts, and must stay below the marker "9". */
+	private static final Instant END_OF_TIME = Instant.parse("8999-01-01T00:00:00Z");
 
 	private final RunStore store;
 
@@ -72,6 +76,21 @@ final class RunHistory {
 	RivalSearch preventing(OnceJob job, RunPeriod current) {
 		return search(job, current, (run, match) -> match.equals(current)
 				|| (match.begin().isAfter(current.begin()) && run.begin().isBefore(current.end().toInstant())));
+	}
+
+	/**
+	 * Return the search for a run from the time when a job with {@code forever} had
+	 * periods. The runs of another method with the same key do not count.
+	 */
+	RivalSearch anyPeriod(OnceJob job) {
+		Set<RunPeriods> others = this.schedules.getOrDefault(job.name(), Set.of());
+		return new RivalSearch(END_OF_TIME, LATEST,
+				(runs) -> runs.stream()
+					.filter((stored) -> others.stream().noneMatch((other) -> other.hasPeriodOf(stored)))
+					.map(StoredRun::run)
+					.filter((run) -> run.outcome() != Outcome.MISSED)
+					.findFirst()
+					.orElse(null));
 	}
 
 	private RivalSearch search(OnceJob job, RunPeriod period, BiPredicate<StoredRun, RunPeriod> counts) {

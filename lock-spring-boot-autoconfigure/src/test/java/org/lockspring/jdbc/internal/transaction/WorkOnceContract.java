@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import com.zaxxer.hikari.HikariDataSource;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -132,6 +133,24 @@ abstract class WorkOnceContract {
 		this.instances.values().forEach(ConfigurableApplicationContext::close);
 	}
 
+	@Test
+	void foreverCountsARunFromTheTimeWhenItHadPeriods() throws Exception {
+		int id = this.ids.incrementAndGet();
+		this.first.bill(id, () -> {
+		});
+		this.jdbc.update("UPDATE lock_run SET period = '2026-01-01T00:00:00Z', period_end = '2999-01-01T00:00:00Z' "
+				+ "WHERE name = 'jobs:{invoice:" + id + "}'");
+		ThrowingCallable again = () -> this.second.bill(id, () -> {
+		});
+
+		assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(again)
+			.satisfies((done) -> assertThat(done.getRun().period()).startsWith("2026"));
+		instance("second").getBean(TransactionTemplate.class).executeWithoutResult((status) -> {
+			assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(again);
+			status.setRollbackOnly();
+		});
+	}
+
 	private ConfigurableApplicationContext instance(String name, String... properties) {
 		return this.instances.computeIfAbsent(name, (absent) -> start(this.database, name, properties));
 	}
@@ -144,8 +163,8 @@ abstract class WorkOnceContract {
 			.web(WebApplicationType.NONE)
 			.initializers((created) -> ((GenericApplicationContext) created).registerBean("database",
 					HikariDataSource.class, () -> pool))
-			.properties("spring.main.banner-mode=off", "lock.namespace=jobs", "lock.instance-name=" + name,
-					"lock.efficiency.backend=memory", "lock.correctness.backend=memory",
+			.properties("spring.main.banner-mode=off", "lock.namespace=jobs", "lock.intended.once-with-duration=*",
+					"lock.instance-name=" + name, "lock.efficiency.backend=memory", "lock.correctness.backend=memory",
 					"lock.tables.initialize=always", "schedule.first=0 0 0 1 " + FIRST_MONTH + " *",
 					"schedule.second=0 0 1 1 " + FIRST_MONTH + " *")
 			.properties(properties)
