@@ -1,10 +1,9 @@
 package org.lockspring.composition;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -12,14 +11,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.core.LockTemplate;
-import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -33,8 +30,7 @@ import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatException;
 
 /** An {@code @Async} deposit with its own lock, which its submitter has passed to it. */
 @Tag("extended")
@@ -44,8 +40,7 @@ class TaskLockTests {
 
 	private static final String REPORT = "LeaseTaskDecorator has passed";
 
-	private final ApplicationContextRunner application = Wallets.application("memory", Tasks.class)
-		.withPropertyValues("lock.wait-time=5m", "lock.on-mistake=fail");
+	private final ApplicationContextRunner application = Wallets.withDefaults(Tasks.class);
 
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
@@ -61,7 +56,6 @@ class TaskLockTests {
 				context.getBean(TransactionTemplate.class).executeWithoutResult((status) -> {
 					deposit.run();
 					tasks.get(0).spinUntilItWaits();
-					tasks.get(0).spinUntilItWaits();
 				});
 			}
 			else {
@@ -74,55 +68,29 @@ class TaskLockTests {
 	}
 
 	@Test
-	void submitterThatWaitsForItsTasksGetsAllTheirDeposits(CapturedOutput output) {
+	void tasksExcludeEachOther() {
 		this.application.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
-			wallets.withoutTransaction(
-					() -> Stream.generate(() -> Task.start(context, () -> wallets.inTransaction(() -> wallets.add(10))))
-						.limit(8)
-						.toList()
-						.forEach((task) -> task.result().join()));
+			List<Task> tasks = new ArrayList<>();
+			wallets.inTransaction(() -> Stream
+				.generate(() -> Task.start(context, () -> wallets.inTransaction(() -> wallets.add(10, Thread::yield))))
+				.limit(8)
+				.forEach(tasks::add));
+			tasks.forEach((task) -> task.result().join());
 			assertThat(wallets.balance()).isEqualTo(180);
 		});
-		assertThat(output).doesNotContain(REPORT);
 	}
 
 	@Tag("slow")
-	@ParameterizedTest
-	@ValueSource(strings = { "get", "allOf", "continued", "decorated by hand" })
-	void submitterThatWaitsForItsTaskInAnyWayIsNotRefused(String way) {
-		this.application.run((context) -> {
-			Wallets wallets = context.getBean(Wallets.class);
-			Runnable deposit = () -> wallets.inTransaction(() -> wallets.add(10));
-			Callable<Object> submit = () -> switch (way) {
-				case "get" -> context.getBean(SimpleAsyncTaskExecutor.class).submit(deposit).get();
-				case "allOf" ->
-					CompletableFuture.allOf(Task.start(context, deposit).result(), Task.start(context, () -> {
-					}).result()).join();
-				case "continued" -> Task.start(context, deposit).result().thenApplyAsync(String::valueOf).join();
-				default -> CompletableFuture.runAsync(new LeaseTaskDecorator().decorate(deposit)).join();
-			};
-			for (int call = 0; call < 2; call++) {
-				wallets.inTransaction(() -> {
-					assertThatNoException().isThrownBy(submit::call);
-					wallets.add(1);
-				});
-			}
-
-			assertThat(wallets.balance()).isEqualTo(122);
-			assertThat(LockMistakes.of(context).list()).isEmpty();
-		});
-	}
-
 	@Test
-	void taskWaitsWhileItsSubmitterWaitsForAnotherFuture(CapturedOutput output) {
+	void taskWaitsWhileItsSubmitterWaitsLongForAnotherFuture(CapturedOutput output) {
 		this.application.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			List<Task> tasks = new ArrayList<>();
 
 			wallets.inTransaction(() -> wallets.add(1, () -> {
 				tasks.add(Task.start(context, () -> wallets.inTransaction(() -> wallets.add(10))));
-				new CompletableFuture<String>().completeOnTimeout("response", 300, TimeUnit.MILLISECONDS).join();
+				new CompletableFuture<String>().completeOnTimeout("response", 2, TimeUnit.SECONDS).join();
 			}));
 
 			tasks.get(0).result().join();
@@ -131,49 +99,27 @@ class TaskLockTests {
 		assertThat(output).doesNotContain(REPORT);
 	}
 
-	/**
-	 * The other future completes during the task's critical section, or long after it.
-	 */
-	@Tag("slow")
-	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void submitterThatHasWaitedLongForAnotherFutureCannotCommit(boolean duringTheTask) {
+	@Test
+	void submitterThatJoinsItsTaskGetsARemedyThatWorks() {
 		this.application.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
-			CompletableFuture<String> response = new CompletableFuture<>();
-			List<Task> tasks = new ArrayList<>();
-			Runnable deposit = () -> {
-				wallets.add(10);
-				var unused = duringTheTask ? response.complete("response")
-						: response.completeOnTimeout("response", 2, TimeUnit.SECONDS);
-			};
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			LockRequest request = LockRequest.of(Wallets.KEY)
+				.withMode(LockMode.CORRECTNESS)
+				.withTtl(Duration.ofSeconds(1));
+			Runnable locked = () -> wallets.inTransaction(() -> wallets.add(10));
 
-			assertThatExceptionOfType(InvalidLockDefinitionException.class)
-				.isThrownBy(() -> wallets.inTransaction(() -> wallets.add(1, () -> {
-					tasks.add(Task.start(context, () -> wallets.inTransaction(deposit)));
-					response.join();
-				})))
-				.withMessageContaining("waited for something else");
+			assertThatException()
+				.isThrownBy(() -> locks.execute(request, (lease) -> Task.start(context, locked).result().join()))
+				.havingCause()
+				.isInstanceOf(InvalidLockDefinitionException.class)
+				.withMessageContainingAll(REPORT, "remove the task's own lock", "waitTime = \"5m\"");
+			assertThat(wallets.balance()).isEqualTo(100);
 
-			tasks.get(0).result().join();
+			Runnable unlocked = () -> context.getBean(TransactionTemplate.class)
+				.executeWithoutResult((status) -> wallets.add(10));
+			wallets.withoutTransaction(() -> Task.start(context, unlocked).result().join());
 			assertThat(wallets.balance()).isEqualTo(110);
-		});
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "warn, 110", "fail, 100" })
-	void submitterThatIdlesUnderTheLockIsAMistake(String reaction, int balance) {
-		this.application.withPropertyValues("lock.on-mistake=" + reaction).run((context) -> {
-			Wallets wallets = context.getBean(Wallets.class);
-			Semaphore ended = new Semaphore(0);
-			wallets.inTransaction(() -> {
-				var unused = Task.start(context, () -> wallets.inTransaction(() -> wallets.add(10)))
-					.result()
-					.whenComplete((done, ex) -> ended.release());
-				ended.acquireUninterruptibly();
-			});
-			assertThat(wallets.balance()).isEqualTo(balance);
-			assertThat(LockMistakes.of(context).list()).singleElement().asString().contains(REPORT);
 		});
 	}
 
@@ -204,14 +150,8 @@ class TaskLockTests {
 			}));
 		}
 
-		/** A submitter that parked would look as if it waited for the task. */
 		void spinUntilItWaits() {
-			spinUntil(Thread.State.RUNNABLE);
-			spinUntil(Thread.State.TIMED_WAITING);
-		}
-
-		private void spinUntil(Thread.State state) {
-			while (!this.result.isDone() && !(this.thread.isDone() && this.thread.join().getState() == state)) {
+			while (!this.result.isDone() && this.thread.join().getState() != Thread.State.WAITING) {
 				Thread.onSpinWait();
 			}
 		}

@@ -5,6 +5,7 @@ import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 import org.lockspring.CurrentLock;
@@ -21,17 +22,15 @@ import org.springframework.core.task.TaskDecorator;
  * ended, even if the submitting method returns earlier. Tasks under one lease do not
  * exclude each other, unless they request the same lock themselves.
  * <p>
- * Such a request waits until the submitter and other such tasks have left the lock. They
- * may be waiting for the task in turn, so it also goes on if they block on one future for
- * a second, and at once where they have waited for such a task before. If the end of the
- * task does not end their wait, that is a mistake ({@code lock.on-mistake}), and with
- * {@code fail} they cannot commit. It is a mistake of the task if they are idle in
- * another way for one second, or work for longer than that and the request's wait time.
+ * Such a request waits until the submitter and other such tasks have left the lock, so a
+ * submitter must not wait for that task. After the longer of its wait time and the ttl,
+ * the request fails.
  * <p>
  * Set it on an executor, and not on a scheduler: only the first run of a task has the
- * leases. A task that is rejected or discarded keeps its locks until it is
- * garbage-collected, or until {@code lock.renewal.max-hold}. Locks that belong to a
- * transaction are not passed on.
+ * leases. Nothing tells a rejected or discarded task from a queued one. So a task that
+ * has not started keeps its locks until it is garbage-collected, but for at most an hour
+ * after their other holders have left, or until {@code lock.renewal.max-hold} if that is
+ * set. Locks that belong to a transaction are not passed on.
  *
  * @since 0.1.0
  */
@@ -55,16 +54,27 @@ public final class LeaseTaskDecorator implements TaskDecorator {
 		if (leases.isEmpty()) {
 			return task;
 		}
-		List<LockedSection> holds = leases.stream()
+		List<HeldLease> entered = leases.stream()
 			.filter(HeldLease.class::isInstance)
 			.map(HeldLease.class::cast)
 			.filter(HeldLease::reenter)
-			.map(LockedSection::new)
 			.toList();
+		List<LockedSection> holds = entered.stream().map(LockedSection::new).toList();
 		AtomicReference<List<ManagedLease>> pending = new AtomicReference<>(leases);
-		Cleaner.Cleanable release = abandoned.register(pending, () -> holds.forEach(LockedSection::cancel));
+		entered.forEach((lease) -> lease.idle().countWaiting(1));
+		AtomicBoolean queued = new AtomicBoolean(true);
+		Runnable dequeue = () -> {
+			if (queued.getAndSet(false)) {
+				entered.forEach((lease) -> lease.idle().countWaiting(-1));
+			}
+		};
+		Cleaner.Cleanable release = abandoned.register(pending, () -> {
+			dequeue.run();
+			holds.forEach(LockedSection::cancel);
+		});
 		return () -> {
 			try {
+				dequeue.run();
 				run(task, pending.getAndSet(List.of()));
 			}
 			finally {

@@ -47,8 +47,12 @@ public interface LockOperations {
 	 * something may be committed although the lock was lost.
 	 * <p>
 	 * The lock is released when the callback ends. If the caller has an open transaction,
-	 * the lock is released after that transaction has ended instead. If the callback
-	 * returns a future, use {@link #executeAsync}. For a publisher, use
+	 * the lock is released after that transaction has ended instead.
+	 * <p>
+	 * If the callback returns an unfinished future, the lock lasts until that completes.
+	 * For a {@code CompletableFuture}, the caller receives a new one, as from
+	 * {@link #executeAsync}. A result that would work after the release, such as a
+	 * {@code Stream} or a publisher, is refused: for the latter, use
 	 * {@link ReactiveLockTemplate}.
 	 * @param request the request for the lock
 	 * @param callback the callback
@@ -69,7 +73,8 @@ public interface LockOperations {
 	 * callback's transaction could commit, or if the caller re-enters a lock that it has
 	 * lost
 	 * @throws InvalidLockDefinitionException if the caller holds the lock in EFFICIENCY
-	 * and requests CORRECTNESS, or if no store supports the mode
+	 * and requests CORRECTNESS, if no store supports the mode, or if the result is
+	 * refused
 	 */
 	<T extends @Nullable Object, E extends Throwable> T execute(LockRequest request, LockCallback<T, E> callback)
 			throws E;

@@ -41,9 +41,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  *
  * {@code lock()} waits without a limit, and {@code tryLock()} does not wait. The bean's
  * locks have the mode {@link LockMode#EFFICIENCY} and a ttl of 30 seconds
- * ({@code lock.ttl}). They are renewed until {@code unlock()}, for up to one hour
- * ({@code lock.renewal.max-hold}). To change these defaults for one lock, use
- * {@link #obtain(LockRequest)}.
+ * ({@code lock.ttl}). They are renewed until {@code unlock()}, or until their thread has
+ * died. To change these defaults for one lock, use {@link #obtain(LockRequest)}.
  * <p>
  * Always call {@code unlock()} after a successful {@code lock()} or {@code tryLock()},
  * even if the lock was lost. Until then, the lost lock stays bound to the thread, and in
@@ -55,7 +54,7 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * {@code unlock()}. In new code, prefer {@link LockTemplate}.
  * <p>
  * A lock belongs to the thread that acquired it, and is reentrant. Conditions are not
- * supported. Locking again restarts the limit of {@code lock.renewal.max-hold}. If the
+ * supported. Locking again restarts {@code lock.renewal.max-hold}, if that is set. If the
  * lock was lost meanwhile, locking again acquires a new lease in {@code EFFICIENCY}. In
  * {@link LockMode#CORRECTNESS}, locking again then throws a
  * {@link org.lockspring.LockLostException}, because the data that the thread has read may
@@ -263,7 +262,7 @@ public class LockRegistry implements AopInfrastructureBean {
 				.held()
 				.computeIfAbsent(Side.of(this.request), (key) -> new ArrayList<>(1))
 				.add(Hold.begin(acquired)));
-			if (lease.isEmpty() && LockRequest.NO_MAX_HOLD.equals(this.request.maxHold())) {
+			if (lease.isEmpty()) {
 				this.registry.giveUp(Side.of(this.request));
 			}
 			return lease.isPresent();

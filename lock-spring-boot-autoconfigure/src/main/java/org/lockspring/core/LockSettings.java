@@ -17,7 +17,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * @param ttl the time to live of a request without one, 10 ms to 365 days
  * @param waitTime the wait time of a request without one, up to 24 h
  * @param maxHold how long a lease is renewed, counted from its acquisition, or from the
- * latest re-entry or extension; at least the ttl
+ * latest re-entry or extension; at least the ttl, or {@link LockRequest#NO_MAX_HOLD} for
+ * no limit
  * @param onLoss what happens to a critical section when its lock is lost
  * @param handOver how long this process may hand over a lock among its own threads
  * @param onUnavailable what happens to a critical section in EFFICIENCY if the store does
@@ -86,7 +87,7 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	}
 
 	/**
-	 * Create settings with a ttl of 30 s, no wait time, and renewal for an hour.
+	 * Create settings with a ttl of 30 s, no wait time, and no limit for the renewal.
 	 * @param namespace the namespace of the keys
 	 */
 	public LockSettings(String namespace) {
@@ -94,14 +95,14 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	}
 
 	/**
-	 * Create settings that renew a lease for an hour, or for the ttl if that is longer.
+	 * Create settings that renew a lease for as long as it is held.
 	 * @param namespace the namespace of the keys
 	 * @param ttl the time to live of a request without one
 	 * @param waitTime the wait time of a request without one
 	 */
 	public LockSettings(String namespace, Duration ttl, Duration waitTime) {
-		this(namespace, ttl, waitTime, (ttl.toHours() < 1) ? Duration.ofHours(1) : ttl, OnLoss.FLAG,
-				HandOverLimits.DEFAULT, OnUnavailable.FAIL);
+		this(namespace, ttl, waitTime, LockRequest.NO_MAX_HOLD, OnLoss.FLAG, HandOverLimits.DEFAULT,
+				OnUnavailable.FAIL);
 	}
 
 	/**
@@ -140,7 +141,8 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	/**
 	 * Complete a request with the default durations.
 	 * @param request a request
-	 * @return the request, with a ttl, a wait time, and a limit for its renewal
+	 * @return the request, with a ttl and a wait time, and with the limit for its renewal
+	 * if these settings have one
 	 * @throws IllegalArgumentException if its minHold is longer than the default ttl
 	 */
 	public LockRequest complete(LockRequest request) {
@@ -151,7 +153,8 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 		if (complete.waitTime() == null) {
 			complete = complete.withWaitTime(this.waitTime);
 		}
-		return (complete.maxHold() != null) ? complete : complete.withMaxHold(this.maxHold);
+		return (complete.maxHold() != null || this.maxHold.equals(LockRequest.NO_MAX_HOLD)) ? complete
+				: complete.withMaxHold(this.maxHold);
 	}
 
 }

@@ -26,9 +26,9 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
  * by default. For another mode or ttl, declare the bean yourself.
  * <p>
  * A lock is renewed until {@code unlock()}, without the limit
- * {@code lock.renewal.max-hold}: a leader may hold it for months. If the process ends,
- * the lock ends with its ttl. If a thread ends without {@code unlock()}, the lock stays
- * until the process ends. {@link LockRegistry} describes what else these locks do.
+ * {@code lock.renewal.max-hold}: a leader may hold it for months. If the process ends, or
+ * the thread ends without {@code unlock()}, the lock ends with its ttl.
+ * {@link LockRegistry} describes what else these locks do.
  * <p>
  * This class requires Spring Boot 4. On Spring Boot 3, use
  * {@code org.lockspring.boot3.IntegrationLockRegistry}.

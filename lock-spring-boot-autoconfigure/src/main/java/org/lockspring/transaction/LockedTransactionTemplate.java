@@ -13,6 +13,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockOperations;
+import org.lockspring.core.internal.section.ResultCheck;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.SoleTransaction;
 import org.lockspring.transaction.internal.fence.TransactionScope;
@@ -147,13 +148,15 @@ public final class LockedTransactionTemplate {
 		transaction.setName(name);
 		String declared = new SoleTransaction(name, this.signature).text();
 		TransactionScope outer = TransactionScope.current();
-		return this.locks.executeAll(requests.stream().map((request) -> request.withTransaction(declared)).toList(),
-				(lease) -> {
-					TransactionScope scope = TransactionScope.current();
-					// Only the 'transaction' backend opens a scope before the callback
-					return (scope == null || scope.equals(outer)) ? transaction.execute(callback)
-							: callback.doInTransaction(adopt(scope, lease.key()));
-				});
+		List<LockRequest> wanted = requests.stream().map((request) -> request.withTransaction(declared)).toList();
+		return this.locks.executeAll(wanted, (lease) -> {
+			TransactionScope scope = TransactionScope.current();
+			// Only the 'transaction' backend opens a scope before the callback
+			return (scope == null || scope.equals(outer))
+					? transaction
+						.execute((status) -> ResultCheck.under(lease, callback.doInTransaction(status), wanted.get(0)))
+					: callback.doInTransaction(adopt(scope, lease.key()));
+		});
 	}
 
 	/** The lock of an enclosing call must not mistake this transaction for its own. */

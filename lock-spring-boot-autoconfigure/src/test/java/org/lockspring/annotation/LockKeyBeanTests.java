@@ -1,14 +1,20 @@
 package org.lockspring.annotation;
 
+import java.util.concurrent.CompletionStage;
+
 import org.aspectj.lang.annotation.Aspect;
 import org.aspectj.lang.annotation.Before;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
 import org.lockspring.core.LockTemplate;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -26,7 +32,7 @@ class LockKeyBeanTests {
 		return Locks.application()
 			.withBean(Orders.class)
 			.withBean("tenants", Tenants.class)
-			.withPropertyValues("order.key=" + key, "lock.on-mistake=fail");
+			.withPropertyValues("order.key=" + key);
 	}
 
 	@Test
@@ -60,6 +66,44 @@ class LockKeyBeanTests {
 	}
 
 	@Test
+	@Tag("extended")
+	void dateThatChangesDuringTheWaitIsAccepted() {
+		Tenants dates = new Tenants();
+		dates.name = "2030-01-01";
+		// The date changes while the store is being asked
+		RecordingBackend backend = new RecordingBackend() {
+
+			@Override
+			public CompletionStage<Acquisition> acquire(LockAttempt attempt) {
+				dates.name = "2030-01-02";
+				return super.acquire(attempt);
+			}
+
+		};
+		Locks.application(Orders.class, IdleAspect.class)
+			.withBean("dates", Tenants.class, () -> dates)
+			.withAllowBeanDefinitionOverriding(true)
+			.withBean("recordingBackend", RecordingBackend.class, () -> backend)
+			.withPropertyValues("order.key=#{@dates.current()}:#{#id}")
+			.run((context) -> assertThat(context.getBean(Orders.class).ship("7")).isEqualTo("2030-01-01:7"));
+	}
+
+	@Test
+	@Tag("extended")
+	void tenantThatAnAspectChoosesBeforeTheWaitIsRefused() {
+		WorkOnceStartTests.withDatabase(Invoices.class)
+			.withBean("tenants", Tenants.class)
+			.withBean(TenantAspect.class)
+			.withPropertyValues("lock.correctness.backend=transaction")
+			.run((context) -> {
+				Invoices invoices = context.getBean(Invoices.class);
+				invoices.ship("north");
+				assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> invoices.ship("south"))
+					.withMessageContaining("the wrong lock");
+			});
+	}
+
+	@Test
 	void busyLockHasTheMessageOfItsAnnotation() {
 		application(KEY).run((context) -> {
 			try (var lease = context.getBean(LockTemplate.class).acquireDetached(LockRequest.of("north:7"))) {
@@ -85,6 +129,23 @@ class LockKeyBeanTests {
 		@DistributedLock(key = "${order.key}", busyMessage = "order.busy")
 		public String ship(String id) {
 			return CurrentLock.lease().key();
+		}
+
+	}
+
+	static class Invoices {
+
+		@DistributedLock(key = KEY, mode = LockMode.CORRECTNESS)
+		public void ship(String id) {
+		}
+
+	}
+
+	@Aspect
+	static class IdleAspect {
+
+		@Before("execution(* ship(..))")
+		void observe() {
 		}
 
 	}

@@ -1,7 +1,6 @@
 package org.lockspring.integration;
 
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
@@ -10,6 +9,7 @@ import org.lockspring.LockMode;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.CheckedThread;
 
 import org.springframework.integration.support.locks.DistributedLock;
 
@@ -61,9 +61,14 @@ class IntegrationLockRegistryTests {
 
 	@Test
 	void onlyTheHolderRenewsALock() {
-		CompletableFuture.runAsync(() -> this.registry.obtain("k").lock()).join();
-		assertThatExceptionOfType(IllegalMonitorStateException.class).isThrownBy(() -> this.registry.renewLock("k"))
-			.withMessageContaining("'k'");
+		DistributedLock lock = this.registry.obtain("k");
+		lock.lock();
+		CheckedThread other = new CheckedThread(() -> assertThatExceptionOfType(IllegalMonitorStateException.class)
+			.isThrownBy(() -> this.registry.renewLock("k"))
+			.withMessageContaining("'k'"));
+		other.start();
+		other.assertSucceeds();
+		lock.unlock();
 	}
 
 	@Test

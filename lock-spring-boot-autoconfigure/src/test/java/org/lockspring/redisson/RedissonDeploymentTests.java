@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -48,7 +49,10 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.core.ReactiveLockTemplate;
+import org.lockspring.core.VirtualTime;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.redisson.internal.RedissonLocks;
 import org.lockspring.testing.Examples;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LockMistakes;
@@ -68,6 +72,8 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.stereotype.Service;
 
@@ -421,13 +427,6 @@ class RedissonDeploymentTests {
 	}
 
 	@Test
-	void defaultNamespaceIsReported() {
-		this.instance.run((context) -> assertThat(reports(context)).doesNotContain("lock.namespace"));
-		this.instance.withPropertyValues("lock.namespace=")
-			.run((context) -> assertThat(reports(context)).contains("lock.namespace: it is not set"));
-	}
-
-	@Test
 	void namesMayBeAYamlList() {
 		holdInOld(this.rlock);
 		with("redisson", own, this.unlisted)
@@ -436,13 +435,23 @@ class RedissonDeploymentTests {
 	}
 
 	@Test
-	void permitsHoldAnRLockEachAndAreReported() {
-		this.instance.run((context) -> {
+	void permitsAreRefusedWhileTheirKeyIsListed() {
+		LockRequest permit = this.request.withPermits(2);
+		this.instance.run((context) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> locks(context).execute(permit, (lease) -> "ran"))
+			.withMessageContainingAll("does not share permits", "no longer matches",
+					"add 'LockTemplate' to lock.intended.redisson-permits"));
+		this.instance.withPropertyValues("lock.redisson.names=import")
+			.run((context) -> assertThat(locks(context).tryExecute(permit, (lease) -> "ran")).isPresent());
+	}
+
+	@Test
+	void intendedPermitsHoldAnRLockEach() {
+		this.instance.withPropertyValues("lock.intended.redisson-permits=LockTemplate").run((context) -> {
 			try (LockLease one = locks(context).acquireDetached(this.request.withPermits(2));
 					LockLease two = locks(context).acquireDetached(this.request.withPermits(2))) {
 				assertThat(List.of(this.rlock, old.getLock(this.key + "#2"))).allMatch(RLock::isLocked);
 			}
-			assertThat(reports(context)).contains("does not share permits");
 		});
 	}
 
@@ -477,6 +486,38 @@ class RedissonDeploymentTests {
 			assertThat(nested).isNotDone();
 			nested.cancel(true);
 		});
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "true", "false" })
+	@ExtendWith(OutputCaptureExtension.class)
+	void lockEndsAfterAnHourOnlyIfItsThreadWaitsForAnRLock(boolean waits, CapturedOutput output) throws Exception {
+		VirtualTime time = new VirtualTime();
+		MemoryLockBackend store = time.store();
+		Duration ttl = Duration.ofHours(1);
+		try (RedissonLocks redisson = new RedissonLocks(own, "app", "", List.of("order:*"), new Reporter());
+				LockTemplate locks = time.template(redisson.addTo(new LockBackends(store, store)).efficiency(),
+						new LockSettings("app"), List.of(redisson), time, (event) -> {
+						})) {
+			CompletableFuture<LockLease> held = new CompletableFuture<>();
+			CompletableFuture<Boolean> end = new CompletableFuture<>();
+			Future<Boolean> job = this.threads.submit(() -> locks.execute(this.request.withTtl(ttl), (lease) -> {
+				held.complete(lease);
+				return waits ? under(own.getLock(this.key), () -> true) : end.get();
+			}));
+			LockLease lease = held.get();
+			soon().until(() -> !waits || hasWaiter());
+			for (int step = 0; step < 9; step++) {
+				time.advance(ttl.dividedBy(3));
+				// Redis answers in real time
+				soon().atMost(Duration.ofSeconds(10))
+					.until(() -> lease.remaining().compareTo(ttl.multipliedBy(2).dividedBy(3)) > 0
+							|| output.getOut().contains("no longer renewed"));
+			}
+			assertThat(lease.isValid()).isEqualTo(!waits);
+			end.complete(true);
+			assertThat(job).succeedsWithin(PATIENCE);
+		}
 	}
 
 	@Test

@@ -18,18 +18,21 @@ import org.springframework.util.ConcurrentReferenceHashMap;
 enum LazyKind {
 
 	ELEMENTS("it returns a lazy %s. What that reads or writes when the caller consumes it runs without the lock",
-			"Collect the elements under the lock, and return a List", "java.util.stream.Stream",
-			"java.util.stream.BaseStream", "java.util.Iterator", "java.util.Spliterator", "java.util.Enumeration",
-			"kotlin.sequences.Sequence", "org.apache.ibatis.cursor.Cursor"),
+			"Collect the elements under the lock, and return a List: try (stream) { return stream.toList(); }, or "
+					+ "iterator.forEachRemaining(list::add)",
+			"java.util.stream.Stream", "java.util.stream.IntStream", "java.util.stream.LongStream",
+			"java.util.stream.DoubleStream", "java.util.stream.BaseStream", "java.util.Iterator",
+			"java.util.Spliterator", "java.util.Enumeration", "kotlin.sequences.Sequence",
+			"org.apache.ibatis.cursor.Cursor"),
 
-	FUTURE("it returns an unfinished %s, whose work goes on without the lock",
-			"Wait for the work under the lock. Or return one CompletableFuture for all of it, from "
-					+ "LockTemplate.executeAsync or from a locked method that declares this type",
-			"java.util.concurrent.Future", "java.util.concurrent.CompletionStage", "kotlinx.coroutines.Job"),
+	FUTURE("it returns an unfinished %s, whose work goes on after the transaction that holds the lock or records "
+			+ "the run", "Wait for the work under the lock: return future.get()", "java.util.concurrent.Future",
+			"java.util.concurrent.CompletionStage", "kotlinx.coroutines.Job"),
 
 	PUBLISHER("it returns a %s, whose work begins with a later subscription, without the lock",
-			"Return one Mono or Flux for all of the work, from ReactiveLockTemplate or from a locked method that "
-					+ "declares this type",
+			"Use ReactiveLockTemplate: template.execute(key, (lease) -> mono), or "
+					+ "template.executeMany(LockRequest.of(key), (lease) -> flux). Or let a locked method declare one "
+					+ "Mono or Flux for all of the work",
 			"reactor.core.publisher.Mono", "reactor.core.publisher.Flux", "org.reactivestreams.Publisher",
 			"java.util.concurrent.Flow$Publisher"),
 
@@ -79,9 +82,8 @@ enum LazyKind {
 					.flatMap(LazyKind::supertypes));
 	}
 
-	/** Not certain, because the work may be complete, or need no lock. */
-	Report report(String subject, Class<?> type) {
-		return new Report(Risk.LAZY_RESULT, false, subject, this.problem.formatted(type.getSimpleName()), this.remedy);
+	Report report(String subject, Class<?> type, boolean error) {
+		return new Report(Risk.LAZY_RESULT, error, subject, this.problem.formatted(type.getSimpleName()), this.remedy);
 	}
 
 	/** A kind, and the supertype by which users know a class. */

@@ -5,17 +5,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.internal.hook.NamedLockListener;
+import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.internal.LibraryThreads;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
@@ -31,6 +34,10 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 public final class RedissonLocks implements LeaseParticipant, NamedLockListener, AutoCloseable, AopInfrastructureBean {
 
 	private static final String REWRITE = "Rewrite all code that uses an RLock of this name in the same version";
+
+	/** The blocking methods of each kind of RLock. */
+	private static final Pattern WAIT = Pattern
+		.compile("org\\.redisson\\.Redisson\\w*Lock#(lock|tryLock)(Interruptibly|AndGetToken)?");
 
 	private final LibraryThreads blocking = LibraryThreads.atMost(8, "lock-redisson");
 
@@ -72,10 +79,11 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 					"Keep Redisson's read lock in this code for as long as the name is listed");
 		}
 		if (request.permits() > 1) {
-			this.reporter.warn(Risk.REDISSON_PERMITS, subject(request),
-					"lock.redisson.names does not share permits with Redisson's semaphores, so old instances "
-							+ "are not counted",
-					"If old instances use a semaphore for this work, keep it until none is left");
+			this.reporter.refuse(Risk.REDISSON_PERMITS, subject(request),
+					"lock.redisson.names lists its key, but does not share permits with Redisson's semaphores, so "
+							+ "old instances are not counted",
+					"If old instances use a semaphore for this work, keep it in this code until none is left. "
+							+ "Otherwise, narrow lock.redisson.names so that it no longer matches the key");
 		}
 		checkMapping(rlock);
 		if (isHeldByCurrentThread(rlock)) {
@@ -97,7 +105,8 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 
 	/**
 	 * Once the keys have the tenant, a mapper has nothing to add that depends on the
-	 * caller.
+	 * caller. This is only a warning: keys that are unique across tenants are correct,
+	 * and only the call of a second tenant reveals such a mapper.
 	 */
 	private void checkMapping(String rlock) {
 		String stored = (this.client.getLock(rlock) instanceof RedissonObject lock) ? lock.getRawName() : rlock;
@@ -128,27 +137,33 @@ public final class RedissonLocks implements LeaseParticipant, NamedLockListener,
 
 	@Override
 	public Consumer<LeaseEvent> observe(LockRequest request, String backend) {
-		Thread caller = Thread.currentThread();
 		// A subscriber's tenant may not reach the thread that acquires its lock
 		Optional.ofNullable(this.names.rlock(request.key())).ifPresent(this::checkMapping);
-		return this.names.observe(request).andThen((event) -> {
-			if (event == LeaseEvent.RENEWING && caller.getState() != Thread.State.RUNNABLE
-					&& this.names.rlock(request.key()) != null) {
-				this.blocking.execute(() -> checkWait(caller, request));
-			}
-		});
+		return this.names.observe(request);
 	}
 
-	/** Only the stack shows that Redisson waits, and it does not show for which name. */
-	private void checkWait(Thread caller, LockRequest request) {
-		if (Stream.of(caller.getStackTrace())
-			.anyMatch((frame) -> frame.getClassName().equals("org.redisson.RedissonLock")
-					&& frame.getMethodName().matches("lock|tryLock"))) {
+	@Override
+	public void acquired(LockLease lease) {
+		if (lease instanceof HeldLease held && this.names.rlock(lease.key()) != null) {
+			Thread caller = Thread.currentThread();
+			held.idle().watch(() -> checkWait(caller, held.request()));
+		}
+	}
+
+	/**
+	 * Return whether a holder waits for an RLock. Only the stack shows that, and not for
+	 * which name, so this is only a warning.
+	 */
+	private boolean checkWait(Thread caller, LockRequest request) {
+		boolean waits = caller.getState() != Thread.State.RUNNABLE && Stream.of(caller.getStackTrace())
+			.anyMatch((frame) -> WAIT.matcher(frame.getClassName() + "#" + frame.getMethodName()).matches());
+		if (waits) {
 			this.reporter.warn(Risk.REDISSON_WAIT, subject(request),
 					"a thread waits for an RLock while it holds this lock. If both have the same name, the thread "
 							+ "waits for itself (lock.redisson.names)",
 					REWRITE);
 		}
+		return waits;
 	}
 
 	/** A key may be user input, and each subject is remembered. */

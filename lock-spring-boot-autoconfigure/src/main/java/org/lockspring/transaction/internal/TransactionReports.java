@@ -21,16 +21,16 @@ public final class TransactionReports {
 		return Report.namesOf(origin(lease), TransactionSynchronizationManager.getCurrentTransactionName());
 	}
 
-	public static Report of(Risk risk, boolean certain, LockLease lease, String problem, String remedy) {
+	public static Report of(Risk risk, boolean error, LockLease lease, String problem, String remedy) {
 		String origin = origin(lease);
-		return new Report(risk, certain, subject() + (origin.isEmpty() ? "" : " under " + origin), problem, remedy)
+		return new Report(risk, error, subject() + (origin.isEmpty() ? "" : " under " + origin), problem, remedy)
 			.named(names(lease))
 			.underLock(lease.key());
 	}
 
 	/**
-	 * Describe a commit that borrows the claim of a transaction with a snapshot. Not
-	 * certain, because an audit log is harmless.
+	 * Describe a commit that borrows the claim of a transaction with a snapshot. This is
+	 * a warning, because an audit log is harmless.
 	 */
 	public static Report innerCommit(LockLease lease, List<String> names) {
 		return new Report(Risk.INNER_COMMIT, false, "The CORRECTNESS lock of " + names.get(0),
@@ -43,9 +43,12 @@ public final class TransactionReports {
 			.underLock(lease.key());
 	}
 
-	/** Describe a lock that begins inside the thread's read-only transaction. */
+	/**
+	 * Describe a lock that begins inside the thread's read-only transaction. This is a
+	 * warning, because the application may write nothing that depends on those reads.
+	 */
 	public static Report readOnly() {
-		return new Report(Risk.READ_ONLY_TRANSACTION, true, subject(),
+		return new Report(Risk.READ_ONLY_TRANSACTION, false, subject(),
 				"it is read-only, so it cannot claim the fencing token of a lock that begins inside it, and a holder that "
 						+ "has stalled can still change what it reads",
 				"Acquire the lock before that transaction begins, or remove readOnly = true")

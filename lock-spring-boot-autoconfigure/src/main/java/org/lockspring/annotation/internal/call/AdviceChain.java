@@ -63,10 +63,21 @@ public final class AdviceChain implements Position.Chain {
 		CallPath path = this.paths.get(method.method());
 		if (path == null) {
 			// Not inside the map's lock, because it may create beans
-			path = CallPath.of(method, this.proxy, this.interceptor.beans().beginsTransaction(method));
-			CacheOrderCheck.checkPath(method, path, this.interceptor.beans());
+			path = checkedPath(method);
 			this.paths.put(method.method(), path);
 		}
+		return path;
+	}
+
+	@Override
+	public void check(LockedMethod method) {
+		// Not kept, because the proxy may get further advice before its first call
+		checkedPath(method);
+	}
+
+	private CallPath checkedPath(LockedMethod method) {
+		CallPath path = CallPath.of(method, this.proxy, this.interceptor.beans().beginsTransaction(method));
+		CacheOrderCheck.checkPath(method, path, this.interceptor.beans());
 		return path;
 	}
 

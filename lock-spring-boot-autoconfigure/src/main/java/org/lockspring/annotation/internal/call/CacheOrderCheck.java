@@ -16,15 +16,17 @@ final class CacheOrderCheck {
 	private CacheOrderCheck() {
 	}
 
-	/** Report a cache that other advice keeps outside of the lock of a transaction. */
+	/** Refuse a cache that other advice keeps outside of the lock of a transaction. */
 	static void checkPath(LockedMethod method, CallPath path, LockBeans beans) {
-		if (path.outside().stream().anyMatch((step) -> stores(step, method))
+		// With 'once', no second run follows whose result could be replaced
+		if (!method.isOnce() && path.outside().stream().anyMatch((step) -> stores(step, method))
 				&& method.locks().stream().anyMatch(beans::isInTransaction)) {
 			beans.reporter()
-				.warn(Risk.CACHED_AFTER_RELEASE, method.toString(),
+				.refuse(Risk.CACHED_AFTER_RELEASE, method.toString(),
 						"its result is cached after its transaction has released the lock, because an aspect or a retry "
 								+ "between them must precede that transaction. An older result can replace a newer one",
-						"Make the method @Transactional, and give that advice a lower @Order than the caching has");
+						"Give that advice a lower order than the caching has, such as "
+								+ "@Order(Ordered.LOWEST_PRECEDENCE - 1) on the aspect");
 		}
 	}
 

@@ -3,6 +3,7 @@ package org.lockspring.annotation.internal.call;
 import java.lang.reflect.Method;
 
 import org.aopalliance.intercept.MethodInterceptor;
+import org.lockspring.annotation.internal.method.LockedMethod;
 
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 
@@ -24,6 +25,10 @@ public final class Position extends StaticMethodMatcherPointcutAdvisor {
 		return new Position(this.chain);
 	}
 
+	Chain chain() {
+		return this.chain;
+	}
+
 	@Override
 	public boolean matches(Method method, Class<?> targetClass) {
 		return this.chain.uses(this, method, targetClass);
@@ -36,6 +41,9 @@ public final class Position extends StaticMethodMatcherPointcutAdvisor {
 
 		/** Return whether the calls of a method have something to do at a position. */
 		boolean uses(Position position, Method method, Class<?> targetClass);
+
+		/** Refuse a method whose advice has a harmful order. */
+		void check(LockedMethod method);
 
 	}
 

@@ -62,11 +62,11 @@ public final class KeysInTwoStores {
 	/** Compare a request with those of the other mode. */
 	public Optional<Report> conflict(String key, LockRequest request) {
 		return (request.mode() == LockMode.EFFICIENCY)
-				? Optional.ofNullable(this.correctness.get(key)).map((other) -> describe(request, other))
-				: Optional.ofNullable(this.efficiency.get(key)).map((other) -> describe(other, request));
+				? Optional.ofNullable(this.correctness.get(key)).map((other) -> describe(key, request, other))
+				: Optional.ofNullable(this.efficiency.get(key)).map((other) -> describe(key, other, request));
 	}
 
-	private Report describe(LockRequest efficiency, LockRequest correctness) {
+	private Report describe(String key, LockRequest efficiency, LockRequest correctness) {
 		String name = efficiency.name().isEmpty() ? correctness.name() : efficiency.name();
 		Matcher start = PREFIX.matcher(name.isEmpty() ? efficiency.key() : name);
 		String prefix = start.lookingAt() ? start.group() : "";
@@ -74,7 +74,9 @@ public final class KeysInTwoStores {
 		String shown = !name.isEmpty() ? "the key " + LockRequest.describe(name)
 				: prefix.endsWith(":") ? "a key that begins with '" + prefix + "'" : "a key";
 		String subject = efficiency.caller().isEmpty() ? "LockTemplate" : efficiency.caller();
-		return new Report(Risk.KEY_IN_TWO_STORES, true, subject,
+		// The bare ids of different tables can be equal by chance
+		boolean error = key.chars().anyMatch(Character::isLetter);
+		return new Report(Risk.KEY_IN_TWO_STORES, error, subject,
 				"%s is locked for EFFICIENCY in '%s', but elsewhere for CORRECTNESS in '%s', so its %sholders do not exclude each other"
 					.formatted(shown, this.efficiencyStore, this.correctnessStore,
 							efficiency.shared() ? "shared and exclusive " : ""),

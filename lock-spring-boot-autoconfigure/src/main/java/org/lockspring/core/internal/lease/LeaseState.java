@@ -35,6 +35,10 @@ final class LeaseState {
 		return current().loss();
 	}
 
+	int holders() {
+		return current().holders();
+	}
+
 	/** Add a holder, unless the lease is closed. */
 	boolean enter() {
 		return change((seen) -> seen.holders() > 0, (seen) -> seen.withHolders(seen.holders() + 1));

@@ -2,59 +2,64 @@ package org.lockspring.core.internal.lease;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
-import java.util.Queue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
-import org.lockspring.core.internal.hook.PendingChecks;
+import org.lockspring.core.internal.queue.LockScheduler;
 
 /**
- * The threads that work under one lease. A task that has received the lease and requests
- * the same lock itself expects to be alone, so it waits for its turn.
- * <p>
- * It cannot simply wait until the others have left, because one of them may be waiting
- * for the task. If that thread keeps waiting for a future, the task therefore goes on,
- * and {@link FutureWait} verifies it afterwards.
+ * The users of one lease. A task that has received the lease and requests the same lock
+ * itself expects to be alone, so it waits until all that have requested the lock have
+ * left.
  */
 public final class Turns {
 
-	/** A thread that is idle for this long may be waiting for a task. */
-	private static final long PATIENCE = Duration.ofSeconds(1).toNanos();
-
-	private static final long POLL_INTERVAL = Duration.ofMillis(2).toNanos();
-
 	private final List<Presence> present = new ArrayList<>(2);
 
-	/** When a task last got its turn in time. */
-	private long lastTurn = System.nanoTime();
+	/** Wakes the tasks that wait; {@code null} if there are none. */
+	private @Nullable CountDownLatch change;
+
+	/** When a task last got its turn. */
+	private long lastTurn = Long.MIN_VALUE;
 
 	/**
 	 * Note that the calling thread works under the lease.
 	 * @param locked whether it has requested the lock, unlike a task that has only
 	 * received the lease
 	 */
-	public synchronized Presence enter(boolean locked) {
-		Presence presence = new Presence(locked);
+	public CurrentLock.Scope enter(boolean locked) {
+		return add(new Presence(Thread.currentThread(), locked));
+	}
+
+	/** Note a call or a handle that holds the lock, on whichever threads it works. */
+	public CurrentLock.Scope hold() {
+		return add(new Presence(null, true));
+	}
+
+	private synchronized Presence add(Presence presence) {
 		this.present.add(presence);
 		return presence;
 	}
 
 	private synchronized void leave(Presence presence) {
 		this.present.remove(presence);
-		presence.unverified.forEach(presence.checks::remove);
-		presence.awaitedBy.forEach(FutureWait::taskEnded);
-		if (!this.present.isEmpty()) {
-			List<Presence> outer = this.present.stream().filter((each) -> each.thread.equals(presence.thread)).toList();
-			if (outer.size() == 1) {
-				outer.get(0).awaitedBy.forEach(FutureWait::sectionEnded);
-			}
+		if (this.change != null && isFree()) {
+			wake();
 		}
+	}
+
+	private synchronized void wake() {
+		if (this.change != null) {
+			this.change.countDown();
+			this.change = null;
+		}
+	}
+
+	private boolean isFree() {
+		return this.present.stream().noneMatch((each) -> each.locked);
 	}
 
 	/** Return how many sections, transactions and turns the calling thread has. */
@@ -62,134 +67,63 @@ public final class Turns {
 		return this.present.stream().filter((each) -> each.locked && each.isOfThisThread()).count();
 	}
 
+	/** Return whether the calling thread runs a task that has received the lease. */
+	public synchronized boolean isTask() {
+		return this.present.stream().anyMatch((each) -> each.task && each.isOfThisThread());
+	}
+
 	/**
 	 * Wait for the turn of the calling task, which keeps it until it ends.
-	 * @param waitTime how long to wait for a thread that is working
-	 * @return what the other threads were doing; {@code null} if the caller is no task,
-	 * or already has its turn
+	 * @param limit begins anew with each turn, so that the number of tasks does not
+	 * matter
+	 * @return whether the task has its turn
 	 */
-	public @Nullable Others await(TaskRequest request, Duration waitTime) throws InterruptedException {
-		Presence task = waitingTask();
-		if (task == null) {
-			return null;
-		}
-		long limit = Math.max(waitTime.toNanos(), PATIENCE);
-		long asked = System.nanoTime();
-		Others others = tryTake(task, request, asked, limit);
-		while (others == Others.WORKING) {
-			TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL);
-			others = tryTake(task, request, asked, limit);
-		}
-		return others;
-	}
-
-	private synchronized @Nullable Presence waitingTask() {
-		Presence task = null;
-		for (Presence each : this.present) {
-			if (each.isOfThisThread()) {
-				if (each.locked) {
-					return null;
+	public boolean await(Duration limit, LockScheduler scheduler) throws InterruptedException {
+		long asked = scheduler.now();
+		while (true) {
+			CountDownLatch next;
+			long remaining;
+			synchronized (this) {
+				long now = scheduler.now();
+				if (isFree()) {
+					this.present.stream().filter(Presence::isOfThisThread).forEach((task) -> task.locked = true);
+					this.lastTurn = now;
+					return true;
 				}
-				task = each;
+				remaining = limit.toNanos() - (now - Math.max(asked, this.lastTurn));
+				if (remaining <= 0) {
+					return false;
+				}
+				next = (this.change != null) ? this.change : new CountDownLatch(1);
+				this.change = next;
+			}
+			Future<?> alarm = scheduler.schedule(remaining, this::wake);
+			try {
+				next.await();
+			}
+			finally {
+				alarm.cancel(false);
 			}
 		}
-		return task;
 	}
 
-	private synchronized Others tryTake(Presence task, TaskRequest request, long asked, long limit) {
-		long now = System.nanoTime();
-		boolean late = Math.min(now - asked, now - this.lastTurn) >= limit;
-		List<Presence> holders = this.present.stream().filter((each) -> each.locked).toList();
-		Others others = holders.stream()
-			.map((each) -> each.observe(request, now, now - asked, late))
-			.max(Comparator.naturalOrder())
-			.orElse(Others.GONE);
-		task.locked = others != Others.WORKING;
-		if (others == Others.AWAITING) {
-			task.awaitedBy = holders.stream().map((each) -> each.grantTurn(request)).toList();
-		}
-		if (others == Others.AWAITING || others == Others.GONE) {
-			this.lastTurn = now;
-		}
-		return others;
-	}
+	/** One critical section, handle, transaction or task. */
+	private final class Presence implements CurrentLock.Scope {
 
-	/** What the other threads with the lock do, the least worrying first. */
-	public enum Others {
+		private final @Nullable Thread thread;
 
-		GONE,
-
-		/** They wait for a future, which may be the task's. */
-		AWAITING,
-
-		/** They have not left in time. */
-		OVERDUE,
-
-		WORKING
-
-	}
-
-	/** One critical section, transaction or task. */
-	public final class Presence implements CurrentLock.Scope {
-
-		private final Thread thread = Thread.currentThread();
+		private final boolean task;
 
 		private boolean locked;
 
-		private @Nullable Long idleSince;
-
-		private @Nullable Object blocker;
-
-		private @Nullable FutureWait wait;
-
-		private final Queue<Runnable> checks = PendingChecks.ofThisThread();
-
-		/** Its part of the thread's checks, which must not outlast it. */
-		private final List<FutureWait> unverified = new ArrayList<>(0);
-
-		/** For a task: the waits during which it has taken its turn. */
-		private List<FutureWait> awaitedBy = List.of();
-
-		private Presence(boolean locked) {
+		Presence(@Nullable Thread thread, boolean locked) {
+			this.thread = thread;
+			this.task = !locked;
 			this.locked = locked;
 		}
 
-		private boolean isOfThisThread() {
-			return this.thread.equals(Thread.currentThread());
-		}
-
-		/**
-		 * Look at the thread.
-		 * @param waited how long the task has been watching it
-		 * @param late whether the task's wait time has elapsed
-		 */
-		private Others observe(TaskRequest request, long now, long waited, boolean late) {
-			Thread.State state = this.thread.getState();
-			boolean idle = state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING;
-			Object current = LockSupport.getBlocker(this.thread);
-			if (this.idleSince == null || !idle || !Objects.equals(current, this.blocker)) {
-				this.idleSince = now;
-				this.blocker = idle ? current : null;
-				// The blocker of a CompletableFuture is a Future too
-				this.wait = (idle && current instanceof Future<?> future) ? new FutureWait(this.thread, future, request)
-						: null;
-			}
-			long idleFor = now - this.idleSince;
-			if (this.wait == null) {
-				return (late || Math.min(idleFor, waited) >= PATIENCE) ? Others.OVERDUE : Others.WORKING;
-			}
-			return (!this.wait.isOver() && (late || idleFor >= PATIENCE || this.wait.isKnown())) ? Others.AWAITING
-					: Others.WORKING;
-		}
-
-		private FutureWait grantTurn(TaskRequest request) {
-			FutureWait current = Objects.requireNonNull(this.wait);
-			current.turnTaken(request);
-			if (!this.checks.contains(current)) {
-				this.unverified.add(current);
-				this.checks.add(current);
-			}
-			return current;
+		boolean isOfThisThread() {
+			return Thread.currentThread().equals(this.thread);
 		}
 
 		@Override

@@ -69,8 +69,12 @@ public sealed interface Effect {
 	record Abandon(Holder caller, Throwable failure) implements Effect {
 	}
 
-	/** Report that a lease reached its maximum hold. */
-	record StopRenewing(Holder caller) implements Effect {
+	/** Report that a lease reached its maximum hold, or that no holder works under it. */
+	record StopRenewing(Holder caller, Activity activity) implements Effect {
+	}
+
+	/** Report that a lease without a maximum hold has been held for long. */
+	record ReportHold(Holder caller) implements Effect {
 	}
 
 	/** Listen for releases by other processes. */

@@ -19,6 +19,12 @@ final class HoldRenewal {
 	/** Without it, failing renewals would follow each other ever faster near the end. */
 	private static final long MIN_RENEWAL_PAUSE = Duration.ofMillis(1).toNanos();
 
+	/**
+	 * Without a {@link LockRequest#maxHold()}, a hold is reported after this time, and an
+	 * {@linkplain Activity#IDLE idle} one is no longer renewed.
+	 */
+	private static final long LONG_HOLD = Duration.ofHours(1).toNanos();
+
 	/** The current hold. It is immutable, so that any thread can read it. */
 	private volatile @Nullable Hold hold;
 
@@ -45,6 +51,11 @@ final class HoldRenewal {
 	private long renewBy = NEVER;
 
 	private long renewUntil;
+
+	/** Since when each renewal has found the holders idle. */
+	private long idleSince = NEVER;
+
+	private boolean reported;
 
 	/** When the minHold of the current hold has elapsed. */
 	private long minHoldEnd;
@@ -102,6 +113,8 @@ final class HoldRenewal {
 		this.shortestLost = null;
 		this.extension = null;
 		this.renewUntil = held.since() + caller.maxHold().toNanos();
+		this.idleSince = NEVER;
+		this.reported = false;
 		this.minHoldEnd = held.since() + caller.request().minHold().toNanos();
 		planRenewal(sentAt, held.ttl());
 	}
@@ -116,8 +129,18 @@ final class HoldRenewal {
 		if (held == null || !held.caller().request().autoRenew() || now < this.renewFrom) {
 			return;
 		}
+		Activity activity = held.caller().activity();
+		boolean unlimited = held.caller().request().maxHold() == null;
+		this.idleSince = (unlimited && activity == Activity.IDLE) ? Math.min(this.idleSince, now) : NEVER;
+		if (activity == Activity.DEAD || this.idleSince <= now - LONG_HOLD) {
+			this.renewUntil = Math.min(this.renewUntil, now);
+		}
 		if (now < this.renewUntil) {
 			renew(held, held.ttl(), false, now, effects);
+			if (unlimited && activity == Activity.WORKING && !this.reported && now - held.since() >= LONG_HOLD) {
+				this.reported = true;
+				effects.add(new Effect.ReportHold(held.caller()));
+			}
 		}
 		else {
 			this.renewFrom = NEVER;
@@ -125,7 +148,7 @@ final class HoldRenewal {
 			if (this.renewUntil > 0) {
 				// Answers to earlier renewals lead here again
 				this.renewUntil = 0;
-				effects.add(new Effect.StopRenewing(held.caller()));
+				effects.add(new Effect.StopRenewing(held.caller(), activity));
 			}
 		}
 	}
@@ -140,6 +163,7 @@ final class HoldRenewal {
 			return;
 		}
 		this.renewUntil = now + held.caller().maxHold().toNanos();
+		this.idleSince = NEVER;
 		if (demand.minHold() != null) {
 			this.minHoldEnd = now + demand.minHold().toNanos();
 		}

@@ -15,9 +15,14 @@ public interface Holder {
 		return Objects.requireNonNull(request().ttl());
 	}
 
-	/** Return how long the lease is renewed. */
+	/** Return how long the lease is renewed at most. */
 	default Duration maxHold() {
-		return Objects.requireNonNull(request().maxHold());
+		return Objects.requireNonNullElse(request().maxHold(), LockRequest.NO_MAX_HOLD);
+	}
+
+	/** Return whether the lease is still needed. This method must not block. */
+	default Activity activity() {
+		return Activity.WORKING;
 	}
 
 	/**

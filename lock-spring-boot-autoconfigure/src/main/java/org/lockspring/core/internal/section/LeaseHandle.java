@@ -20,7 +20,7 @@ import org.lockspring.internal.ManagedLease;
 public record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Scope binding) implements ManagedLease {
 
 	public LeaseHandle(HeldLease lease, CurrentLock.Scope binding) {
-		this(lease, new LockedSection(lease), binding);
+		this(lease, new LockedSection(lease).excludingTasks(), binding);
 	}
 
 	@Override

@@ -26,18 +26,18 @@ public record LocalTransactionStrategy(LeaseStrategy leases, LocalTransactions t
 		}
 		LockedSection section = this.leases.open(requests, callback);
 		section.use();
-		T result = section.<T, E>call((lease) -> inTransaction(callback, lease));
+		T result = section.<T, E>call((lease) -> inTransaction(callback, lease, requests.get(0)));
 		section.leave(null);
 		return result;
 	}
 
 	@SuppressWarnings("unchecked") // the callback throws nothing but E
 	private <T extends @Nullable Object, E extends Throwable> T inTransaction(LockCallback<T, E> callback,
-			LockLease lease) throws E {
+			LockLease lease, LockRequest request) throws E {
 		MethodCallback<T, E> call = (callback instanceof MethodCallback<T, E> method) ? method : null;
 		try {
 			return this.transactions.run((call != null) ? call.method() : null, (call != null) ? call.type() : null,
-					() -> callback.doWithLock(lease));
+					() -> this.leases.resultCheck().requireComplete(callback.doWithLock(lease), request));
 		}
 		catch (Throwable ex) {
 			throw (E) ex;

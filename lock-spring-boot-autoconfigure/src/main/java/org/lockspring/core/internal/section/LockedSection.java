@@ -43,6 +43,9 @@ public final class LockedSection {
 
 	private final AtomicBoolean left = new AtomicBoolean();
 
+	/** Filled before the section is passed on. */
+	private final NestedScopes turns = new NestedScopes();
+
 	/**
 	 * Create a critical section.
 	 * @param lease the lease for the callback
@@ -74,6 +77,12 @@ public final class LockedSection {
 	public static LockedSection ofSender(List<SenderLease> received) {
 		return new LockedSection(received.get(received.size() - 1), List.of(), received,
 				received.stream().filter((lease) -> !CurrentLock.leases(lease.key()).contains(lease)).toList());
+	}
+
+	/** Let tasks that request these locks wait until the section is left. */
+	LockedSection excludingTasks() {
+		this.turns.open(this.leases, (held) -> held.turns().hold());
+		return this;
 	}
 
 	public LockLease lease() {
@@ -157,6 +166,12 @@ public final class LockedSection {
 		if (this.left.getAndSet(true)) {
 			return;
 		}
+		try (this.turns) {
+			leaveLeases(failure, completed);
+		}
+	}
+
+	private void leaveLeases(@Nullable Throwable failure, boolean completed) {
 		Throwable outcome = this.received.isEmpty() ? failure : answerSender(failure);
 		for (int i = this.leases.size() - 1; i >= 0; i--) {
 			HeldLease held = this.leases.get(i);

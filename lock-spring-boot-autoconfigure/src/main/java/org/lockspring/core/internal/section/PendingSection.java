@@ -289,7 +289,9 @@ public final class PendingSection {
 				&& (this.leases.isEmpty() || last == null || this.unlocked.key().compareTo(last.key()) > 0)) {
 			last = new NoLease(this.unlocked);
 		}
-		this.section = new LockedSection(Objects.requireNonNull(last), this.leases);
+		LockedSection opened = new LockedSection(Objects.requireNonNull(last), this.leases);
+		// A handle has a section of its own
+		this.section = (this.call.use() == SectionRequest.Use.CALLBACK) ? opened.excludingTasks() : opened;
 		finish();
 	}
 

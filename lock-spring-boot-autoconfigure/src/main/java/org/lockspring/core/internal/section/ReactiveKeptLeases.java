@@ -136,20 +136,32 @@ final class ReactiveKeptLeases {
 			of(lease.key()).remove(lease);
 			throw new CancellationException("Lock " + lease.request().description() + " was released");
 		}
+		if (added) {
+			// After a cancellation, Spring may never end the transaction
+			lease.idle().countWaiting(1);
+		}
 		return added;
 	}
 
 	/** Leave a lease whose critical section never ran. */
 	void discard(HeldLease lease) {
-		if (of(lease.key()).remove(lease)) {
+		if (remove(lease)) {
 			lease.leaveNow().join();
 		}
 	}
 
 	void release(HeldLease lease) {
-		if (of(lease.key()).remove(lease)) {
+		if (remove(lease)) {
 			lease.leaveSection();
 		}
+	}
+
+	private boolean remove(HeldLease lease) {
+		boolean removed = of(lease.key()).remove(lease);
+		if (removed) {
+			lease.idle().countWaiting(-1);
+		}
+		return removed;
 	}
 
 }

@@ -86,9 +86,12 @@ public final class Sections {
 				return sent.reenter();
 			}
 		}
-		HeldLease held = find(bound, false);
+		HeldLease handedOut = find(bound, true);
+		// The task's own hold would keep the lock busy for it forever
+		HeldLease held = (handedOut != null && handedOut.turns().isTask()) ? handedOut : find(bound, false);
 		if (held != null) {
-			if (!held.request().shared()) {
+			// Code that runs with a handle, such as a leader's job, shares the lock
+			if (!held.request().shared() && bound.stream().noneMatch(LeaseHandle.class::isInstance)) {
 				this.tasks.beforeReentry(request, held);
 			}
 			return reenter(request, held);
@@ -100,7 +103,6 @@ public final class Sections {
 				return reenter(request, kept);
 			}
 		}
-		HeldLease handedOut = find(bound, true);
 		if (handedOut != null && !Duration.ZERO.equals(this.engine.settings().complete(request).waitTime())) {
 			requireNoUpgrade(request, handedOut);
 		}

@@ -50,7 +50,7 @@ public final class SharedKeys {
 		}
 		else if (request.mode() == LockMode.CORRECTNESS && this.readers != null) {
 			// Whatever lock.on-mistake says: a reader has no mode in which this works
-			this.readers.conflict(key, request).ifPresent((conflict) -> {
+			this.readers.conflict(key, request).filter(Report::error).ifPresent((conflict) -> {
 				throw conflict.on("The conflict prevents the acquisition of lock " + request.description()).refusal();
 			});
 		}

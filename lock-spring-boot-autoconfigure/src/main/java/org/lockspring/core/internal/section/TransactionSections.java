@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,7 @@ public final class TransactionSections {
 	 */
 	@SuppressWarnings("unchecked") // the callback throws nothing but E
 	public <T extends @Nullable Object, E extends Throwable> T execute(List<LockRequest> requests,
-			LockCallback<T, E> callback, Runnable begun) throws E {
+			LockCallback<T, E> callback, ResultCheck results, Runnable begun) throws E {
 		SortedMap<String, LockRequest> missing = new TreeMap<>();
 		requests.forEach((request) -> missing.put(this.names.of(request.key()), this.settings.complete(request)));
 		TransactionLease held = null;
@@ -77,9 +78,10 @@ public final class TransactionSections {
 		try {
 			if (held != null && missing.isEmpty()) {
 				begun.run();
-				return callback.doWithLock(held);
+				// The section around this one may wait for a future
+				return results.check(callback.doWithLock(held), requests.get(0));
 			}
-			return acquire(missing, callback, begun);
+			return acquire(missing, callback, (result) -> results.requireComplete(result, requests.get(0)), begun);
 		}
 		catch (Throwable ex) {
 			throw (E) ((held != null && ex instanceof RuntimeException failure) ? held.outcome(failure, commitsBefore)
@@ -103,7 +105,7 @@ public final class TransactionSections {
 
 	/** Acquire the locks. They are held until the transaction ends that this begins. */
 	private <T extends @Nullable Object, E extends Throwable> T acquire(SortedMap<String, LockRequest> requests,
-			LockCallback<T, E> callback, Runnable begun) throws Throwable {
+			LockCallback<T, E> callback, UnaryOperator<T> check, Runnable begun) throws Throwable {
 		List<Consumer<LeaseEvent>> observers = requests.values()
 			.stream()
 			.map((request) -> LeaseObservers.observe(this.participants, request, "transaction"))
@@ -126,7 +128,7 @@ public final class TransactionSections {
 						observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
 						requests.forEach((name, request) -> leases
 							.add(new TransactionLease(request, name, tokens.get(leases.size()))));
-						return run(leases, early != null && early.isCurrent(), callback);
+						return check.apply(run(leases, early != null && early.isCurrent(), callback));
 					}));
 		}
 		catch (Throwable ex) {

@@ -1,5 +1,6 @@
-package org.lockspring.annotation.internal.call;
+package org.lockspring.core.internal.section;
 
+import java.lang.reflect.Proxy;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -11,8 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
-/** Turns the futures that locked methods return into stages. */
+/** Turns the futures that critical sections return into stages. */
 public final class Stages {
 
 	/** Waits, on a thread each, for futures that do not report their completion. */
@@ -31,6 +34,9 @@ public final class Stages {
 		if (result instanceof CompletionStage<?> stage) {
 			return (CompletionStage<@Nullable Object>) stage;
 		}
+		if (!(result instanceof Future)) {
+			return ofJob(result);
+		}
 		Future<@Nullable Object> future = (Future<@Nullable Object>) result;
 		CompletableFuture<@Nullable Object> stage = new CompletableFuture<>();
 		Executor executor = future.isDone() ? Runnable::run : waiting;
@@ -45,6 +51,18 @@ public final class Stages {
 				stage.completeExceptionally(ex);
 			}
 		});
+		return stage;
+	}
+
+	/** Follow a coroutine to its end. By reflection, because Kotlin is optional. */
+	private static CompletionStage<@Nullable Object> ofJob(Object job) {
+		ClassLoader loader = job.getClass().getClassLoader();
+		Class<?> function = ClassUtils.resolveClassName("kotlin.jvm.functions.Function1", loader);
+		CompletableFuture<@Nullable Object> stage = new CompletableFuture<>();
+		Object handler = Proxy.newProxyInstance(loader, new Class<?>[] { function }, (proxy, method,
+				args) -> ReflectionUtils.isObjectMethod(method) ? method.invoke(stage, args) : stage.complete(null));
+		Class<?> type = ClassUtils.resolveClassName("kotlinx.coroutines.Job", loader);
+		ReflectionUtils.invokeMethod(ClassUtils.getMethod(type, "invokeOnCompletion", function), job, handler);
 		return stage;
 	}
 
