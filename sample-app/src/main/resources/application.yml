@@ -7,8 +7,6 @@ lock:
     backend: redis
   correctness:
     backend: redis
-  # A definition or a property that would remove the protection stops the application.
-  on-mistake: fail
   # How long a crashed holder blocks others. @DistributedLock(ttl = ...) overrides it.
   ttl: 10s
   # How long to wait for a busy lock before LockNotAcquiredException.
@@ -17,9 +15,6 @@ lock:
     jdbc:
       # The next holder ends the open transaction of a stalled one. For PostgreSQL, MySQL and MariaDB.
       terminate-stale-transactions: true
-  redis:
-    # How long each CORRECTNESS key leaves a counter in Redis. The default is a week.
-    fence-retention: 1h
 
 ledger:
   # When the interest is computed, by one instance per tick.
@@ -28,11 +23,6 @@ ledger:
 spring:
   application:
     name: ledger
-  data:
-    redis:
-      # How long a frozen Redis blocks a request. The default is a minute.
-      # It must exceed every blocking read of the application.
-      timeout: 3s
   mvc:
     problemdetails:
       enabled: true

@@ -135,14 +135,14 @@ class ArchitectureTests {
 			"Campaign#awaitDecision", "FactoryConnections#accept", "FenceClaim#requireAccepted",
 			"FencedR2dbcTransactionManager#abandon", "LeaseLoss#publish", "LeaderElection#failed",
 			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
-			"ListenerGuard#pause", "LockCoordinator#reportMaxHold", "LockCoordinator#reportWait",
-			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
-			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#leaveQuietly",
-			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
-			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
-			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",
-			"Takeover#terminate", "TableCleanup#run", "TransactionClaims#notRestored", "TransactionFence#acquired",
-			"TransactionFence#fence");
+			"ListenerGuard#pause", "LockCoordinator#reportHold", "LockCoordinator#reportStop",
+			"LockCoordinator#reportWait", "LockMongoAutoConfiguration#distributedLockMongoFenceInitializer",
+			"LockProblems#log", "LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run",
+			"LockedSection#leaveQuietly", "LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers",
+			"LostTransactions#close", "MissedPeriods#log", "NamedReleases#release", "OutageLog#failed",
+			"OversizedHeader#warn", "RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow",
+			"SpareConnection#use", "Takeover#terminate", "TableCleanup#run", "TransactionClaims#notRestored",
+			"TransactionFence#acquired", "TransactionFence#fence");
 
 	@ArchTest
 	static final ArchTests layout = ArchTests.in(LayoutRules.class);
@@ -457,10 +457,14 @@ class ArchitectureTests {
 				JavaClass::getName);
 	}
 
-	/** An entry tells people since when a lock is held, and a turn only saves work. */
+	/**
+	 * An entry tells people since when a lock is held, a turn only saves work, and the
+	 * date in a key follows the wall clock.
+	 */
 	private static DescribedPredicate<JavaClass> needAnExactTime() {
 		return DescribedPredicate.describe("would be harmed by a wrong time",
-				(type) -> !Set.of("LockHolder", "Owners", "CleanupTurn", "WitnessRows").contains(type.getSimpleName()));
+				(type) -> !Set.of("LockHolder", "Owners", "CleanupTurn", "WitnessRows", "ChangedKeyCheck")
+					.contains(type.getSimpleName()));
 	}
 
 	private static DescribedPredicate<JavaAccess<?>> readsTheWallClock() {

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRun;
@@ -49,6 +50,7 @@ import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.support.SimpleCacheManager;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -161,10 +163,22 @@ class AdviceOutcomeTests {
 			assertThat(cache.get("wallet")).as("the old value of a reader").isNull();
 
 			assertThat(Wallets.reports(context)).isEmpty();
-			balances.putAroundAnAspect();
-			assertThat(Wallets.reports(context)).singleElement()
-				.asString()
-				.contains("Balances#putAroundAnAspect", "cached after its transaction", "@Transactional");
+		});
+	}
+
+	@Test
+	void cacheOutsideOfTheTransactionThatHoldsTheLockStopsTheStart() {
+		Wallets.application("transaction", LateBalances.class, Caching.class, Unordered.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("LateBalances#put", "cached after its transaction",
+						"@Order(Ordered.LOWEST_PRECEDENCE - 1)"));
+
+		Wallets.application("transaction", LateBalances.class, Caching.class, Early.class).run((context) -> {
+			PausingCache cache = (PausingCache) context.getBean(CacheManager.class).getCache("balances");
+			List<Boolean> locked = new ArrayList<>();
+			cache.beforeNextPut(() -> locked.add(CurrentLock.isHeld("wallet")));
+			context.getBean(LateBalances.class).put();
+			assertThat(locked).containsExactly(true);
 		});
 	}
 
@@ -312,9 +326,13 @@ class AdviceOutcomeTests {
 			work.run();
 		}
 
+	}
+
+	static class LateBalances {
+
 		@CachePut(cacheNames = "balances", key = "'wallet'")
 		@DistributedLock(key = "wallet", mode = LockMode.CORRECTNESS)
-		public int putAroundAnAspect() {
+		public int put() {
 			return 1;
 		}
 
@@ -463,11 +481,22 @@ class AdviceOutcomeTests {
 
 		private final AtomicInteger returned = new AtomicInteger();
 
-		@Around("execution(* *..AdviceOutcomeTests.Jobs.*(..)) || execution(* *..AdviceOutcomeTests.Balances.*(..))")
+		@Around("execution(* *..AdviceOutcomeTests.Jobs.*(..)) || execution(* *..AdviceOutcomeTests.*Balances.*(..))")
 		Object count(ProceedingJoinPoint method) throws Throwable {
 			Object result = method.proceed();
 			this.returned.incrementAndGet();
 			return result;
+		}
+
+	}
+
+	@Aspect
+	@Order(Ordered.LOWEST_PRECEDENCE - 1)
+	static class Early {
+
+		@Around("execution(* *..AdviceOutcomeTests.LateBalances.*(..))")
+		Object pass(ProceedingJoinPoint method) throws Throwable {
+			return method.proceed();
 		}
 
 	}

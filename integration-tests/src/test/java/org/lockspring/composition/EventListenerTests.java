@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 
 import com.rabbitmq.client.Channel;
 import org.junit.jupiter.api.Test;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
@@ -72,27 +73,28 @@ class EventListenerTests {
 		Wallets.application("memory", Listeners.class).run((context) -> {
 			Listeners listeners = context.getBean(Listeners.class);
 			listeners.replying();
-			assertThatExceptionOfType(WorkAlreadyDoneException.class)
+			assertThatExceptionOfType(InvalidLockDefinitionException.class)
 				.isThrownBy(() -> listeners.kafka(listeners::replying))
-				.matches(WorkAlreadyDoneException::isFromInnerCall);
+				.withMessageContaining("inner-duplicate");
 		});
 	}
 
 	@Test
 	void skippingABusyEventIsAMistake() {
 		Wallets.application("memory", Skipping.class)
+			.withPropertyValues("lock.on-mistake=warn")
 			.run((context) -> assertThat(Wallets.reports(context)).hasSize(4)
 				.allSatisfy((report) -> assertThat(report).contains("Skipping#", "can be lost", "Remove onBusy")));
 	}
 
 	@Test
 	void listenerThatTheStarterCannotGuardIsReported() {
-		Wallets.application("memory", Unguarded.class).run((context) -> {
+		Wallets.application("memory", Unguarded.class).withPropertyValues("lock.on-mistake=warn").run((context) -> {
 			assertThat(Wallets.reports(context)).satisfiesExactlyInAnyOrder(
 					(report) -> assertThat(report).contains("Unguarded#once", "@EventListenerTests.QueueListener",
 							"acknowledge a message after"),
 					(report) -> assertThat(report).contains("Unguarded#skipping", "Do not use onBusy"),
-					(report) -> assertThat(report).contains("Unguarded#detached", "it is asynchronous"));
+					(report) -> assertThat(report).contains("Unguarded#detached", "Remove @Async"));
 			Unguarded listeners = context.getBean(Unguarded.class);
 			listeners.once();
 			assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(listeners::once);

@@ -143,14 +143,18 @@ class GapTests {
 	}
 
 	@Test
-	void lockInsideAReadOnlyTransactionIsRefused() {
+	void lockInsideAReadOnlyTransactionRunsWithAWarning() {
 		withSecondGuard(failing("memory")).run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
-			assertRefused(() -> wallets.reading(() -> {
-				wallets.withoutTransaction(() -> fail("It ran"));
-				return null;
-			}), "cannot claim the fencing token");
 			wallets.withoutTransaction(() -> assertThat(wallets.reading(wallets::balance)).isEqualTo(100));
+			assertThat(LockMistakes.of(context).listWithSuspected().toString()).doesNotContain("read-only");
+
+			wallets.reading(() -> {
+				wallets.withoutTransaction(() -> assertThat(wallets.balance()).isEqualTo(100));
+				return null;
+			});
+			assertThat(LockMistakes.of(context).listWithSuspected().toString())
+				.contains("cannot claim the fencing token");
 		});
 	}
 

@@ -74,6 +74,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 @UsesServer("h2")
 class RefusedAdviceTests {
 
+	/** All methods take their key from the test. */
+	private static final String[] SHARED_KEYS = { "lock.intended.shared-once-key=*",
+			"lock.intended.once-with-duration=*" };
+
 	@SuppressWarnings("UnnecessaryLambda") // shorter than a method reference
 	private static final Runnable NOTHING = () -> {
 	};
@@ -217,6 +221,7 @@ class RefusedAdviceTests {
 	@Test
 	void unwindingReportsALoopAndLeavesOtherAdviceIntact() {
 		Wallets.application("memory", Jobs.class, RealAspects.class, Tenant.class, EachTenant.class)
+			.withPropertyValues(SHARED_KEYS)
 			.withPropertyValues("lock.annotation.unwindAspects=on")
 			.withBean(DataSource.class, () -> ThreadDataSources.dynamic(database(), database()))
 			.run((context) -> {
@@ -236,6 +241,7 @@ class RefusedAdviceTests {
 	@Test
 	void runInTheDefaultSchemaIsNoDuplicateInTheSchemaOfAnAspect() {
 		Wallets.application("memory", Jobs.class, Schemas.class)
+			.withPropertyValues(SHARED_KEYS)
 			.withBean(DataSource.class, RefusedAdviceTests::database)
 			.run((context) -> {
 				Jobs jobs = context.getBean(Jobs.class);
@@ -255,6 +261,7 @@ class RefusedAdviceTests {
 	void duplicateIsFoundEarlyUnlessHibernateChoosesTheDatabase(boolean chooses) {
 		DataSource south = database();
 		Wallets.application("memory", Jobs.class, AroundMail.class)
+			.withPropertyValues(SHARED_KEYS)
 			.withConfiguration(AutoConfigurations.of(HibernateJpaAutoConfiguration.class))
 			.withBean(DataSource.class, () -> south)
 			.withBean(PersistenceManagedTypes.class,
@@ -341,6 +348,7 @@ class RefusedAdviceTests {
 			AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 			TestPropertyValues
 				.of(LongTtl.PROPERTY, "lock.efficiency.backend=memory", "lock.correctness.backend=" + this.backend)
+				.and(SHARED_KEYS)
 				.applyTo(context);
 			context.registerBean(DataSource.class,
 					() -> this.routes ? ThreadDataSources.dynamic(database(), database()) : database());

@@ -1,24 +1,17 @@
 package org.lockspring.composition;
 
 import java.util.List;
-import java.util.ListIterator;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
-import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RequiresFencingToken;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
-import org.lockspring.core.LockTemplate;
 import org.lockspring.core.SenderLocks;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.UsesServer;
@@ -27,6 +20,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -41,30 +35,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 @ExtendWith(OutputCaptureExtension.class)
 class StartupReportTests {
 
-	@ParameterizedTest
-	@ValueSource(strings = { "memory", "transaction" })
-	void lazyResultsAreSuspected(String backend) {
-		Wallets.application(backend, Lazy.class).withPropertyValues("lock.on-mistake=fail").run((context) -> {
-			assertThat(subjects(context, "lazy-result")).containsExactlyInAnyOrder("Lazy#stream", "Lazy#numbers",
-					"Lazy#iterator", "Lazy#later");
-
-			LockRequest request = LockRequest.of("k").withMode(LockMode.CORRECTNESS);
-			context.getBean(Lazy.class).stream().close();
-			context.getBean(LockTemplate.class).execute(request, (lease) -> List.of(1));
-			assertThat(subjects(context, "lazy-result")).hasSize(4);
-			context.getBean(LockTemplate.class).execute(request, (lease) -> Stream.of(1)).close();
-			assertThat(subjects(context, "lazy-result")).hasSize(5).contains("LockTemplate");
-		});
+	@Test
+	void ownLockOnAReceivedKeyIsRefusedWithTheTransactionBackend() {
+		receiver("transaction").run((context) -> assertThat(context).getFailure()
+			.hasMessageContainingAll("Receiver#cancel", "lock.correctness.backend=", "senders-in-other-store"));
+		receiver("memory").run((context) -> assertThat(subjects(context, "senders-in-other-store")).isEmpty());
 	}
 
-	@ParameterizedTest
-	@CsvSource({ "memory, 0", "transaction, 1" })
-	void ownLockOnAReceivedKeyIsSuspectedWithTheTransactionBackend(String backend, int reports) {
-		Wallets.application(backend, Receiver.class)
+	private static ApplicationContextRunner receiver(String backend) {
+		return Wallets.application(backend, Receiver.class)
 			.withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
-			.withBean(SenderLocks.class, () -> new SenderLocks(LongTtl.settings("app"), List::of, () -> null))
-			.run((context) -> assertThat(subjects(context, "senders-in-other-store")).hasSize(reports)
-				.allMatch("Receiver#cancel"::equals));
+			.withBean(SenderLocks.class, () -> new SenderLocks(LongTtl.settings("app"), List::of, () -> null));
 	}
 
 	@Test
@@ -98,35 +79,6 @@ class StartupReportTests {
 			.filter((report) -> report.endsWith("lock.intended." + id))
 			.map((report) -> report.replaceAll(".*add '(StartupReportTests.)?(.*)' to .*", "$2"))
 			.toList();
-	}
-
-	static class Lazy {
-
-		@DistributedLock("a")
-		Stream<String> stream() {
-			return Stream.of("a");
-		}
-
-		@DistributedLock("b")
-		IntStream numbers() {
-			return IntStream.of(1);
-		}
-
-		@DistributedLock("c")
-		ListIterator<String> iterator() {
-			return List.of("a").listIterator();
-		}
-
-		@DistributedLock("d")
-		CompletableFuture<Stream<String>> later() {
-			return CompletableFuture.completedFuture(Stream.of("a"));
-		}
-
-		@DistributedLock("e")
-		<T extends Comparable<T>> Iterable<T> complete(T element) {
-			return List.of(element);
-		}
-
 	}
 
 	static class Receiver {

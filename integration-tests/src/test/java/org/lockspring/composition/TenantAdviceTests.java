@@ -206,7 +206,7 @@ class TenantAdviceTests {
 		}
 
 		@DS("north")
-		@DistributedLock(key = "daily:#{#root.args.length}", mode = LockMode.CORRECTNESS, once = "3000d",
+		@DistributedLock(key = "daily:#{#root.methodName}", mode = LockMode.CORRECTNESS, once = "3000d",
 				onBusy = OnBusy.SKIP)
 		public void daily(Runnable work) {
 			work.run();

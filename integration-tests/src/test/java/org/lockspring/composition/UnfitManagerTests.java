@@ -29,26 +29,15 @@ class UnfitManagerTests {
 	@CsvSource({ "memory, Listener#receive", "transaction, KafkaTransactionManager" })
 	void managerOfKafkaIsReportedAtStartup(String backend, String named) {
 		Wallets.application(backend, Listener.class, Kafka.class)
-			.withPropertyValues("lock.on-mistake=fail")
 			.run((context) -> assertThat(context).getFailure()
 				.hasMessageContainingAll(named, "begins no JDBC transaction", "JdbcTransactionManager"));
-	}
-
-	@Test
-	void applicationStillStartsByDefault() {
-		Wallets.application("memory", Listener.class, Kafka.class)
-			.run((context) -> assertThat(Wallets.reports(context)).singleElement()
-				.asString()
-				.contains("KafkaTransactionManager"));
 	}
 
 	@Test
 	void twoManagersWithoutAPrimaryOneAreReported() {
 		Wallets.application("memory", Listener.class, Kafka.class)
 			.withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(ThreadDataSources.database()))
-			.run((context) -> assertThat(Wallets.reports(context)).singleElement()
-				.asString()
-				.contains("more than one"));
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("more than one"));
 	}
 
 	@ParameterizedTest

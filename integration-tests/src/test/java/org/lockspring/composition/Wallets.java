@@ -48,6 +48,14 @@ class Wallets {
 			.withUserConfiguration(beans);
 	}
 
+	/** Return an application without any property of the library. */
+	static ApplicationContextRunner withDefaults(Class<?>... beans) {
+		return new ApplicationContextRunner().withConfiguration(CONFIGURATION)
+			.withPropertyValues("spring.application.name=wallets", "spring.datasource.generate-unique-name=true")
+			.withUserConfiguration(Wallets.class)
+			.withUserConfiguration(beans);
+	}
+
 	@Autowired
 	void open(JdbcTemplate database) {
 		database.execute("CREATE TABLE IF NOT EXISTS wallet AS SELECT 100 AS balance");

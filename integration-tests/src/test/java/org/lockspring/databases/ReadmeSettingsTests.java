@@ -49,7 +49,6 @@ class ReadmeSettingsTests extends ShopFixture {
 		assertThat(shop).flatMap(Instance::reports).isEmpty();
 	}
 
-	/** The README's timeout for Redis is left out, because it would assert a speed. */
 	private Instance start() {
 		YamlPropertiesFactoryBean yaml = new YamlPropertiesFactoryBean();
 		yaml.setResources(new ByteArrayResource(Manual.readmeYaml().getBytes(StandardCharsets.UTF_8)));

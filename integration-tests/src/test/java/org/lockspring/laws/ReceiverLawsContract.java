@@ -74,7 +74,7 @@ abstract class ReceiverLawsContract {
 		try (ReactiveDatabase database = new ReactiveDatabase(database())) {
 			database.jdbc().execute("ALTER TABLE lock_fence RENAME TO hidden");
 			ApplicationContext receiver = database.start(OwnTables.only("lock")::initialize, ReceiverPrograms.JDBC,
-					"lock.correctness.backend=transaction");
+					"lock.correctness.backend=transaction", "lock.on-mistake=warn");
 			Supplier<String> locked = () -> receiver.getBean(LockTemplate.class)
 				.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS), LockLease::key);
 			LongFunction<String> send = (token) -> receiver.getBean(TransactionTemplate.class)

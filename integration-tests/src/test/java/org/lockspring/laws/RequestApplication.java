@@ -46,7 +46,7 @@ final class RequestApplication implements AutoCloseable {
 		this.jpa = jpa;
 		TestPropertyValues.of(database.create())
 			.and("lock.correctness.backend=" + backend, "lock.efficiency.backend=memory", "lock.wait-time=0",
-					"spring.jpa.hibernate.ddl-auto=create-only",
+					"lock.intended.shared-pool=jdbc", "spring.jpa.hibernate.ddl-auto=create-only",
 					"spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED")
 			.applyTo(this.context);
 		this.context.getBeanFactory().addBeanPostProcessor(new BeanPostProcessor() {

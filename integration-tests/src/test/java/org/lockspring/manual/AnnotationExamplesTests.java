@@ -26,6 +26,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.stereotype.Component;
+import org.springframework.test.context.TestPropertySource;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -40,6 +41,7 @@ import static org.awaitility.Awaitility.await;
 		AnnotationExamplesTests.Tenants.class, AnnotationExamplesTests.Shop.class, AnnotationExamplesTests.Stock.class,
 		AnnotationExamplesTests.Invoices.class, AnnotationExamplesTests.Reports.class,
 		AnnotationExamplesTests.Renderer.class, AnnotationExamplesTests.Parcels.class, Products.class })
+@TestPropertySource(properties = "lock.intended.call-on-this=AnnotationExamplesTests.Parcels#send")
 class AnnotationExamplesTests extends ExampleFixture {
 
 	@Autowired

@@ -98,9 +98,11 @@ class DocumentationTests {
 		ByteArrayOutputStream errors = new ByteArrayOutputStream();
 		ToolProvider.getSystemJavaCompiler().run(null, null, errors, arguments.toArray(String[]::new));
 		assertThat(errors.toString()).isEmpty();
-		// The page about tests names these properties
-		Files.writeString(EXAMPLES.resolve("application.properties"),
-				"lock.efficiency.backend=memory\n" + "lock.correctness.backend=memory");
+		// The page about tests names the backends. The webhook is shown in two languages
+		Files.writeString(EXAMPLES.resolve("application.properties"), """
+				lock.efficiency.backend=memory
+				lock.correctness.backend=memory
+				lock.intended.shared-once-key=Webhooks#handle""");
 		TestExecutionSummary summary = run(tests);
 		assertThat(summary.getFailures()).extracting(TestExecutionSummary.Failure::getException).isEmpty();
 		assertThat(summary.getTestsSucceededCount()).isGreaterThanOrEqualTo(tests.size()).isPositive();

@@ -88,7 +88,7 @@ class JavadocExamplesTests extends ExampleFixture {
 			.returns(LockMode.EFFICIENCY, LockRequest::mode)
 			.returns(Duration.ZERO, LockRequest::waitTime)
 			.returns(Duration.ofSeconds(30), LockRequest::ttl)
-			.returns(Duration.ofHours(1), LockRequest::maxHold);
+			.returns(null, LockRequest::maxHold);
 	}
 
 	@Test
@@ -123,7 +123,7 @@ class JavadocExamplesTests extends ExampleFixture {
 			.returns("order:7", LockRequest::key)
 			.returns(LockMode.EFFICIENCY, LockRequest::mode)
 			.returns(Duration.ofSeconds(30), LockRequest::ttl)
-			.returns(Duration.ofHours(1), LockRequest::maxHold);
+			.returns(null, LockRequest::maxHold);
 		awaitFree("order:7");
 	}
 

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.locks.Lock;
+
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockAssert;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.lockspring.integration.IntegrationLockRegistry;
 import org.junit.platform.commons.annotation.Testable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
@@ -35,6 +35,7 @@ import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.integration.IntegrationLockRegistry;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.shedlock.ShedLockProvider;
 import org.lockspring.testing.LongTtl;
@@ -50,7 +51,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 /**
  * Each row of docs/reference/other-libraries.md has a test: here, or where its feature is
@@ -75,7 +75,7 @@ class MigrationTablesTests {
 			`usingDbTime()` = jdbc.JdbcClockTests#clockOfTheApplicationDoesNotMatterOnPostgres
 			the time of the last run = once.internal.JobLifeTests#newJobBeginsAtOnceUnlessItWaitsForTheNextTick
 			the registry's time to live = integration.IntegrationLockRegistryTests#lockHasTheTtlOfTheRegistryOrItsOwn
-			`setRenewalTaskScheduler` = #lockOfAnEndedThreadIsStillRenewed
+			`setRenewalTaskScheduler` = core.LongJobTests#registryLockLastsWhileItsThreadLives
 			`LockRegistryLeaderInitiator` = integration.IntegrationComponentsTests#leaderLeadsUntilItsInstanceEnds
 			`RedisLockType` = redis.RedisWakeUpTests#releaseAndMessageAndAcquisition
 			`expireUnusedOlderThan` = core.ManyKeysTests#keysUsedOnceLeaveNothing
@@ -85,12 +85,12 @@ class MigrationTablesTests {
 			`renewLock` fails = integration.IntegrationLockRegistryTests#renewalReportsALoss
 			the store is down = #registryReportsAStoreThatIsDown
 			`unlock()` inside a transaction = #unlockWaitsForTheTransaction
-			a thread ends without = #lockOfAnEndedThreadIsStillRenewed
+			a thread ends without = core.LongJobTests#registryLockEndsAfterItsThreadHasDied
 			`getLock(name)` = redisson.RedissonDeploymentTests#everyEntryPointHoldsTheRLock
 			`lock()` = annotation.DistributedLockTests#noWaitTimeMeansOneAttempt
 			`tryLock(waitTime = core.LeaseLifeTests#withoutRenewalTheLossIsNoticedByTheDeadlineAlone
 			the same without = composition.LostUnlockTests#minHoldReplacesALeaseThatIsNeverUnlocked
-			`lockWatchdogTimeout` = core.LongJobTests#lockEndsAfterAnHourUnlessTheLimitIsRaised
+			`lockWatchdogTimeout` = core.LongJobTests#lockIsRenewedWhileItsJobRunsUnlessALimitIsSet
 			`unlock()` after a loss = manual.MigrationRowsTests#lostLockNeedsItsUnlockAlthoughIsLockedIsFalse
 			`lockAsync` = redisson.RedissonDeploymentTests#everyEntryPointHoldsTheRLock
 			`getFencedLock = LockBackendContract#tokensRiseWithEveryAcquisition
@@ -113,7 +113,7 @@ class MigrationTablesTests {
 			a thread holds the new lock = redisson.RedissonDeploymentTests#rlockInsideTheLockIsBusyAndItsWaitIsReported
 			`CORRECTNESS` = redisson.RedissonDeploymentTests#contendedCounterLosesNoUpdate
 			a [named lock] = redisson.RedissonDeploymentTests#namedLockIsRefusedOnlyOnAListedKey
-			`permits` on a listed key = redisson.RedissonDeploymentTests#permitsHoldAnRLockEachAndAreReported
+			`permits` on a listed key = redisson.RedissonDeploymentTests#permitsAreRefusedWhileTheirKeyIsListed
 			`@Lock4j(name = #keyOfThePageIsThatOfLock4j
 			no `keys` = #keyOfThePageIsThatOfLock4j
 			no `name` = #keyOfThePageIsThatOfLock4j
@@ -187,18 +187,6 @@ class MigrationTablesTests {
 			assertThat(remaining).extracting(Duration::toDays).containsExactly(1L, 0L);
 		});
 		timer.shutdownNow();
-	}
-
-	@Test
-	void lockOfAnEndedThreadIsStillRenewed() {
-		this.application.withPropertyValues("lock.ttl=3s", "spring.lifecycle.timeout-per-shutdown-phase=1ms")
-			.run((context) -> {
-				Thread thread = new Thread(() -> lock(context).lock());
-				thread.start();
-				thread.join();
-				await().until(() -> context.getBean(LockTemplate.class).locks().get(0).renewals() > 3);
-				assertThat(lock(context).tryLock()).isFalse();
-			});
 	}
 
 	@Test

@@ -88,7 +88,7 @@ final class AspectProgram {
 						LockFencingAutoConfiguration.class))
 				.withPropertyValues("lock.namespace=shop", "lock.ttl=10m", "lock.efficiency.backend=memory",
 						"lock.correctness.backend=" + ((this.database == Database.BUSY) ? "transaction" : "jdbc"),
-						"lock.tables.initialize=always")
+						"lock.tables.initialize=always", "lock.intended.shared-once-key=*")
 				.withPropertyValues(properties)
 				.withBean(DataSource.class, () -> this.dataSource)
 				.withBean(Advice.class, Advice::new)

@@ -45,7 +45,7 @@ final class Ledger implements AutoCloseable {
 	Ledger(Path library, List<String> properties) {
 		List<String> all = new ArrayList<>(properties);
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
-				"management.health.redis.enabled=false"));
+				"management.health.redis.enabled=false", "lock.on-mistake=warn"));
 		all.add("spring.main.sources=" + CONTROLLERS.stream().map(Class::getName).collect(Collectors.joining(",")));
 		// The ledger starts dozens of times, and the other programs test the linkage
 		this.jvm = TestJvm.startUnverified(Release.classPath(classes.get(), library), LedgerProgram.class,

@@ -65,7 +65,8 @@ class PrivateMemberTests {
 			program.awaitOutput("ENDED");
 			String startup = program.output().split("STARTED", 2)[0];
 			fields.keySet().forEach((field) -> assertThat(startup).contains("no accessible '" + field + "'"));
-			assertThat(program.output()).contains("RESULT done", "TRANSACTION OPEN false", "FAILS true");
+			assertThat(program.output()).contains("RESULT done", "TRANSACTION OPEN false", "FAILS true",
+					"WITHOUT THE FEATURE false");
 		}
 	}
 
@@ -86,9 +87,8 @@ class PrivateMemberTests {
 				.withConfiguration(AutoConfigurations.of(AopAutoConfiguration.class, DataSourceAutoConfiguration.class,
 						DataSourceTransactionManagerAutoConfiguration.class, TransactionAutoConfiguration.class,
 						LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class,
-						LockFencingAutoConfiguration.class))
-				.withBean(Job.class);
-			application.run((context) -> {
+						LockFencingAutoConfiguration.class));
+			application.withBean(Job.class).withPropertyValues("lock.on-mistake=warn").run((context) -> {
 				LockTemplate locks = context.getBean(LockTemplate.class);
 				System.out.println("STARTED");
 				System.out.println("RESULT " + context.getBean(Job.class).run());
@@ -100,8 +100,10 @@ class PrivateMemberTests {
 						(lease) -> reading.execute((status) -> true));
 				System.out.println("TRANSACTION OPEN " + TransactionSynchronizationManager.isActualTransactionActive());
 			});
-			application.withPropertyValues("lock.on-mistake=fail")
+			application.withBean(Job.class)
 				.run((context) -> System.out.println("FAILS " + (context.getStartupFailure() != null)));
+			application
+				.run((context) -> System.out.println("WITHOUT THE FEATURE " + (context.getStartupFailure() != null)));
 			System.out.println("ENDED");
 		}
 

@@ -24,8 +24,7 @@ import org.springframework.core.annotation.AliasFor;
  *
  * By default, a call that finds the lock busy throws
  * {@link org.lockspring.LockNotAcquiredException} at once. The lock is renewed while the
- * method runs, for up to an hour. For longer work, raise the property
- * {@code lock.renewal.max-hold}: the annotation has no attribute for that limit.
+ * method runs, however long that takes.
  * <p>
  * A holder that pauses for longer than the {@link #ttl} loses its lock but keeps running.
  * To protect data from such a holder, choose {@link LockMode#CORRECTNESS}, which needs a
@@ -42,8 +41,8 @@ import org.springframework.core.annotation.AliasFor;
  * {@link #joinTransaction}.
  * <p>
  * A call on {@code this} bypasses the Spring bean and therefore the lock, unless
- * {@code lock.annotation.mode=aspectj}. A warning at startup names such calls. A lock
- * that cannot work stops the application at startup with
+ * {@code lock.annotation.mode=aspectj}. Such a call, or another lock that cannot work,
+ * stops the application at startup with
  * {@link org.lockspring.InvalidLockDefinitionException}.
  * <p>
  * The lock is held until the work ends, which may be after the method returns: until the
@@ -93,9 +92,9 @@ public @interface DistributedLock {
 	 * a null or blank key, or a value without a stable text form, causes a
 	 * {@link org.lockspring.LockKeyException}.
 	 * <p>
-	 * Plain text that names a parameter (<code>order:{id}</code>) is reported as a
-	 * mistake, unless it is in single quotes. So is a part that is empty in a call,
-	 * unless the expression allows it: {@code (#region ?: '')}.
+	 * Plain text that names a parameter (<code>order:{id}</code>) is an error. With
+	 * {@link #once}, so is a part that is blank in a call, unless the expression allows
+	 * it: {@code (#region ?: '')}.
 	 * @return the key, required
 	 */
 	@AliasFor("value")
@@ -111,8 +110,7 @@ public @interface DistributedLock {
 	/**
 	 * How long the lock outlives a crashed holder. The method may run longer, because the
 	 * lock is {@linkplain #autoRenew renewed}. From 10 ms to 365 days: {@code 30s},
-	 * {@code PT30S}, <code>${property}</code>, or plain milliseconds. A plain number that
-	 * looks like seconds, such as {@code 30}, is reported as a mistake.
+	 * {@code PT30S} or <code>${property}</code>. A number without a unit is an error.
 	 * @return a duration, by default 30 s, unless the property {@code lock.ttl} sets
 	 * another default
 	 */
@@ -131,15 +129,17 @@ public @interface DistributedLock {
 	 * How long to keep the lock, from its acquisition, even if the method ends earlier.
 	 * At most the ttl. It prevents a second run of a short job on a machine with a
 	 * different clock. The attempts of one {@code @Retryable} call share the lock, so
-	 * that it does not block the retry.
+	 * that it does not block the retry. A method with a cron schedule needs
+	 * {@link #once}, or a value above its wait time. An explicit {@code 0s} accepts
+	 * repeated runs.
 	 * @return a duration, by default zero
 	 */
 	String minHold() default "";
 
 	/**
 	 * Whether to renew the lock while the method runs, for up to
-	 * {@code lock.renewal.max-hold}, an hour by default. Without renewal, it expires
-	 * after the ttl.
+	 * {@code lock.renewal.max-hold} if that is set. Without renewal, it expires after the
+	 * ttl.
 	 * @return whether to renew, by default {@code true}
 	 */
 	boolean autoRenew() default true;
@@ -186,7 +186,9 @@ public @interface DistributedLock {
 	 * expression, each tick of which begins a period. Periods of a duration count from
 	 * 1970 in UTC. A cron expression has the time zone of {@code @Scheduled} on the same
 	 * method, or else that of the JVM. {@code -} disables the method: it is skipped with
-	 * SKIP, and otherwise throws an exception.
+	 * SKIP, and otherwise throws an exception. A duration is an error on an unscheduled
+	 * method whose key has arguments, because a repeated call may fall into the next
+	 * period.
 	 * <p>
 	 * The transaction of the method also records that the work is done, so that exactly
 	 * one run commits. A run that fails or crashes is repeated by the next caller.

@@ -30,7 +30,7 @@ class ReporterConfiguration implements AopInfrastructureBean {
 		for (Risk risk : Risk.values()) {
 			binder.bind(risk.property(), Bindable.listOf(String.class)).ifBound((names) -> intended.put(risk, names));
 		}
-		return new Reporter(binder.bind("lock.on-mistake", OnMistake.class).orElse(OnMistake.WARN) == OnMistake.FAIL,
+		return new Reporter(binder.bind("lock.on-mistake", OnMistake.class).orElse(OnMistake.FAIL) == OnMistake.FAIL,
 				(risk, name) -> intended.getOrDefault(risk, List.of())
 					.stream()
 					.anyMatch((pattern) -> PatternMatchUtils.simpleMatch(pattern.strip(), name)));

@@ -97,7 +97,7 @@ enum RedisFailure {
 	static String advice(Throwable ex) {
 		if (FULL.isIn(ex)) {
 			return "Free memory, or raise maxmemory. Each CORRECTNESS key leaves a counter for "
-					+ "lock.redis.fence-retention, which can be as short as 1h";
+					+ "lock.redis.fence-retention";
 		}
 		return "Check spring.data.redis.* and the server" + ((NestedExceptionUtils
 			.getMostSpecificCause(ex) instanceof SocketTimeoutException)

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
 import org.lockspring.annotation.internal.method.LockKeyExpression;
 import org.lockspring.annotation.internal.method.LockedMethods;
 import org.lockspring.annotation.internal.method.PlannedLock;
@@ -19,12 +20,10 @@ import org.lockspring.assumption.LockAssumptions.Result;
 import org.lockspring.core.LockSettings;
 import org.lockspring.testing.LockMistakes;
 
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.cache.CacheManager;
-import org.springframework.cache.annotation.CacheEvict;
-import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
-import org.springframework.cache.annotation.Caching;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.annotation.Bean;
@@ -50,7 +49,6 @@ class AnnotationMistakeTests {
 	@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
 			event:{id}       | event:#{#id}
 			id               | #{#id}
-			user             | #{#user}
 			user.id          | #{#user.id}
 			user.name        | #{#user.name}
 			event:id         | event:#{#id}
@@ -78,9 +76,10 @@ class AnnotationMistakeTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "report:daily", "report.daily", "user-import", "sync:user", "identity", "{jobs}:cleanup",
-			"{path}:cleanup", "Outer$Inner", "100%", "'id'", "'event:{id}'", "{id}:#{#id}", "#{'{id}'}:#{#user}",
-			"${region}", "e${empty:}", "e${unset:${empty:}}", "${report.key:x}", "e:#{'${user.name}'}", "e:{7}" })
+	@ValueSource(strings = { "report:daily", "report.daily", "user-import", "sync:user", "user", "identity",
+			"{jobs}:cleanup", "{path}:cleanup", "Outer$Inner", "100%", "'id'", "'event:{id}'", "{id}:#{#id}",
+			"#{'{id}'}:#{#user}", "${region}", "e${empty:}", "e${unset:${empty:}}", "${report.key:x}",
+			"e:#{'${user.name}'}", "e:{7}" })
 	void correctKeyIsNotReported(String key) {
 		prepare("key", key);
 		assertThat(this.mistakes.list()).isEmpty();
@@ -102,7 +101,8 @@ class AnnotationMistakeTests {
 			ttl,      ${x:86400},  86400s
 			minHold,  30,          30s
 			waitTime, 5,           5s
-			minHold,  1M,          30d
+			ttl,      1200,        1200s
+			waitTime, 500,         500ms
 			ttl,      ${empty},    ${empty:}
 			minHold,  ${empty:1s}, ${empty:}
 			waitTime, ${empty},    ${empty:}
@@ -111,15 +111,15 @@ class AnnotationMistakeTests {
 			""")
 	void doubtfulValueIsReported(String attribute, String value, String corrected) {
 		prepare(attribute, value);
-		assertThat(this.mistakes.list()).singleElement().satisfies((mistake) -> {
+		assertThat(this.mistakes.listWithSuspected()).singleElement().satisfies((mistake) -> {
 			assertThat(mistake.statement()).contains("Job#run(String, User, String) " + attribute);
 			assertThat(mistake.remedy()).contains(corrected);
 		});
 	}
 
 	@ParameterizedTest
-	@CsvSource({ "ttl,30000", "ttl,1500", "ttl,3600000", "ttl,30ms", "ttl,1m", "ttl,PT1M", "ttl,30M", "minHold,0",
-			"waitTime,0", "waitTime,500", "waitTime,1M", "ttl,${empty:}", "once,${empty:}", "once,${unset:}" })
+	@CsvSource({ "ttl,30ms", "ttl,1m", "ttl,5M", "ttl,PT1M", "ttl,30M", "minHold,0", "waitTime,0", "waitTime,1M",
+			"ttl,${empty:}", "once,${empty:}", "once,${unset:}" })
 	void plausibleValueIsNotReported(String attribute, String value) {
 		prepare(attribute, value);
 		assertThat(this.mistakes.list()).isEmpty();
@@ -144,8 +144,11 @@ class AnnotationMistakeTests {
 			'e' + (#id != '' ? #id : '')    | ""  | e      | 0
 			#root.methodName + ':' + #id    | 7   | run:7  | 0
 			""")
-	void emptyPartIsReportedOnceAndTheKeyStays(String key, String id, String expected, int reports) {
-		LockKeyExpression expression = prepare("key", key).key();
+	void emptyPartOfAOnceKeyIsReportedAndTheKeyStays(String key, String id, String expected, int reports) {
+		LockKeyExpression expression = methods()
+			.prepare(MergedAnnotation.of(DistributedLock.class,
+					Map.of("key", key, "once", "forever", "mode", LockMode.CORRECTNESS)), RUN, Job.class)
+			.key();
 		for (int call = 0; call < 2; call++) {
 			assertThat(
 					expression.keys(new LockKeyExpression.Root(RUN, Job.class, null, new Object[] { id, null, "x" })))
@@ -155,24 +158,14 @@ class AnnotationMistakeTests {
 	}
 
 	@Test
-	void failRefusesAnEmptyIdBeforeAnythingIsAcquired() {
-		Locks.application(Events.class).withPropertyValues("lock.on-mistake=fail").run((context) -> {
-			assertThatExceptionOfType(InvalidLockDefinitionException.class)
-				.isThrownBy(() -> context.getBean(Events.class).handle(""));
-			context.getBean(Events.class).handle("7");
-			assertThat(context.getBean(RecordingBackend.class).acquired()).containsExactly("event:7");
-		});
-	}
-
-	@Test
-	void failStopsTheStartOrEveryCallOfALateBean() {
+	void mistakeStopsTheStartOrEveryCreationOfALateBean() {
 		Locks.application(Constant.class)
-			.withPropertyValues("lock.on-mistake=fail")
 			.run((context) -> assertThat(Locks.refusal(context)).hasMessageContaining("Constant#handle(String) key"));
-		Locks.application().withPropertyValues("lock.on-mistake=fail").run((context) -> {
-			Constant late = context.getAutowireCapableBeanFactory().createBean(Constant.class);
-			for (int call = 0; call < 2; call++) {
-				assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> late.handle("7"));
+		Locks.application().run((context) -> {
+			for (int attempt = 0; attempt < 2; attempt++) {
+				assertThatExceptionOfType(BeanCreationException.class)
+					.isThrownBy(() -> context.getAutowireCapableBeanFactory().createBean(Constant.class))
+					.withCauseInstanceOf(InvalidLockDefinitionException.class);
 			}
 		});
 	}
@@ -189,15 +182,6 @@ class AnnotationMistakeTests {
 			.containsExactlyInAnyOrder("Write \"order:#{#id}\"", "Write \"${region}\"");
 		assertThat(methods.get(Others.class.getMethod("quoted"), Others.class).leadership().request().key())
 			.isEqualTo("$region");
-	}
-
-	@Test
-	void cacheInsideOfTheLockIsReported() {
-		Locks.application(Caches.class, Cached.class, CachedType.class)
-			.run((context) -> assertThat(LockMistakes.of(context).list())
-				.map((mistake) -> mistake.statement().replaceAll(".*#|\\(.*", ""))
-				.containsExactlyInAnyOrder("plain", "sync", "grouped", "ofType"));
-		Locks.application(Cached.class).run((context) -> assertThat(LockMistakes.of(context).list()).isEmpty());
 	}
 
 	@Test
@@ -296,45 +280,6 @@ class AnnotationMistakeTests {
 		@Bean
 		CacheManager cacheManager() {
 			return new ConcurrentMapCacheManager();
-		}
-
-	}
-
-	@DistributedLock("job")
-	static class Cached {
-
-		@Cacheable("a")
-		public String plain() {
-			return "";
-		}
-
-		@Cacheable(cacheNames = "a", sync = true)
-		public String sync() {
-			return "";
-		}
-
-		@Caching(cacheable = @Cacheable("a"))
-		public String grouped() {
-			return "";
-		}
-
-		@CachePut("a")
-		public String put() {
-			return "";
-		}
-
-		@CacheEvict("a")
-		public void evict() {
-		}
-
-	}
-
-	@Cacheable("a")
-	static class CachedType {
-
-		@DistributedLock("job")
-		public String ofType() {
-			return "";
 		}
 
 	}

@@ -26,6 +26,7 @@ import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 import reactor.core.publisher.Mono;
 
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -47,6 +48,7 @@ class DistributedLockTests {
 	@BeforeEach
 	void start() {
 		this.context = new AnnotationConfigApplicationContext();
+		TestPropertyValues.of("lock.intended.call-on-this=DistributedLockTests.Jobs#asserting").applyTo(this.context);
 		this.context.register(RecordingBackend.class, Jobs.class, Other.class);
 		this.context.register(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class);
 		this.context.refresh();

@@ -35,7 +35,7 @@ class KeyListTests {
 
 	private static final String HEX = "T(java.util.HexFormat).of().formatHex";
 
-	private final LockMistakes mistakes = LockMistakes.failing();
+	private final LockMistakes mistakes = LockMistakes.warning();
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '^', commentCharacter = '~', textBlock = """
@@ -133,10 +133,10 @@ class KeyListTests {
 			target.tenant()                                     | acme
 			new java.lang.StringBuilder(1).append(7)            | 7
 			""")
-	void expressionThatIsALiteralKeepsItsNameAndIsSuspected(String key, String intended) {
+	void expressionThatIsALiteralKeepsItsNameAndIsAnError(String key, String intended) {
 		assertThat(keys(key, null)).containsExactly(key.replace("#{T(Math).abs(#user)}", "7"));
 
-		assertThat(this.mistakes.listWithSuspected()).singleElement().satisfies((report) -> {
+		assertThat(this.mistakes.list()).singleElement().satisfies((report) -> {
 			assertThat(report.statement()).contains("taken literally");
 			assertThat(keys(lastQuoted(report.remedy()), null)).containsExactly(intended);
 		});
@@ -146,7 +146,7 @@ class KeyListTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "T(1)", "report(daily)", "GET(x).y", "target.cleanup", "new orders", "[jobs]",
 			"'T(Math).PI'", "#{T(Math).PI}", "a:#{{T(Math).PI}[0]}", "'a' + T(Math).PI" })
-	void otherKeysAreNotSuspected(String key) {
+	void otherKeysAreNotReported(String key) {
 		assertThat(keys(key, null)).hasSize(1);
 		assertThat(this.mistakes.listWithSuspected()).isEmpty();
 	}

@@ -100,7 +100,6 @@ class LockDurationTests {
 		assertThat(lock.request().withTransaction("")).isEqualTo(LockRequest.of("job")
 			.withTtl(this.settings.ttl())
 			.withWaitTime(this.settings.waitTime())
-			.withMaxHold(this.settings.maxHold())
 			.withCaller("LockDurationTests.Job#run")
 			.withName("job"));
 		assertThat(lock.onBusy()).isEqualTo(OnBusy.THROW);

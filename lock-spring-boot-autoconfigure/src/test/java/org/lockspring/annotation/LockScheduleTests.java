@@ -111,7 +111,7 @@ class LockScheduleTests {
 	static class Silent {
 
 		@Scheduled(cron = "0 0 0 1 1 *")
-		@DistributedLock("x")
+		@DistributedLock(key = "x", minHold = "0s")
 		public void run() {
 		}
 

@@ -16,7 +16,6 @@ import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoCon
 import org.springframework.boot.test.context.assertj.ApplicationContextAssertProvider;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.NestedExceptionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -64,7 +63,7 @@ public final class Locks {
 	}
 
 	static LockedMethods methods(ConfigurableBeanFactory beanFactory, Reporter reporter) {
-		return new LockedMethods(beanFactory, AdviceMode.PROXY, new SubmissionPlanner(beanFactory, reporter), reporter);
+		return new LockedMethods(beanFactory, new SubmissionPlanner(beanFactory, reporter), reporter);
 	}
 
 }

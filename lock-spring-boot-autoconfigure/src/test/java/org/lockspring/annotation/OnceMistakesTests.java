@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,15 +18,19 @@ import org.lockspring.backend.internal.RunStore;
 import org.lockspring.once.CurrentRun;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.RunPeriod;
-import org.lockspring.testing.LockMistakes;
 
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.Assert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 /** Definitions with {@code once} that would skip or repeat work, and their neighbors. */
@@ -40,14 +45,11 @@ class OnceMistakesTests {
 	}
 
 	private static void assertReported(ApplicationContextRunner application, String... texts) {
-		application.run((context) -> assertThat(LockMistakes.of(context).list()).singleElement()
-			.satisfies((mistake) -> assertThat(mistake.statement() + ". " + mistake.remedy()).contains(texts)));
-		application.withPropertyValues("lock.on-mistake=fail")
-			.run((context) -> assertThat(Locks.refusal(context)).hasMessageContainingAll(texts));
+		application.run((context) -> assertThat(Locks.refusal(context)).hasMessageContainingAll(texts));
 	}
 
 	private static void assertCorrect(ApplicationContextRunner application) {
-		application.withPropertyValues("lock.on-mistake=fail").run((context) -> assertThat(context).hasNotFailed());
+		application.run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	@Test
@@ -87,8 +89,45 @@ class OnceMistakesTests {
 	}
 
 	@Test
+	void durationOnAKeyWithArgumentsIsRefused() {
+		ApplicationContextRunner webhook = application(Webhook.class);
+
+		assertReported(webhook.withPropertyValues("job.once=7d"), "Webhook#mail(long) once", "count from 1970",
+				"once = \"forever\"", "once = \"@daily\"");
+		assertCorrect(webhook.withPropertyValues("job.once=forever"));
+		assertCorrect(webhook.withPropertyValues("job.once=@daily"));
+		assertCorrect(application(Configured.class).withPropertyValues("job.once=7d"));
+	}
+
+	@Test
+	void foreverCountsThePeriodicRunsOfItsKey() {
+		ApplicationContextRunner webhook = application(Webhook.class).withPropertyValues(
+				"spring.datasource.url=jdbc:h2:mem:periodic;DB_CLOSE_DELAY=-1", "lock.fencing.jdbc.enabled=false");
+		webhook.withPropertyValues("job.once=7d", "lock.intended.once-with-duration=*").run((context) -> {
+			Webhook bean = context.getBean(Webhook.class);
+			bean.pay(1);
+			bean.payApart(1);
+			bean.mail(1);
+			assertThatIllegalStateException().isThrownBy(() -> bean.pay(-1));
+		});
+
+		webhook.withPropertyValues("job.once=forever").run((context) -> {
+			Webhook bean = context.getBean(Webhook.class);
+			TransactionTemplate caller = context.getBean(TransactionTemplate.class);
+			Stream
+				.<Runnable>of(() -> bean.pay(1), () -> bean.mail(1),
+						() -> caller.executeWithoutResult((status) -> bean.pay(1)),
+						() -> caller.executeWithoutResult((status) -> bean.payApart(1)))
+				.forEach((again) -> assertThatExceptionOfType(WorkAlreadyDoneException.class).isThrownBy(again::run));
+			assertThatIllegalStateException().as("a failed run is repeated").isThrownBy(() -> bean.pay(-1));
+			bean.pay(10);
+			caller.executeWithoutResult((status) -> bean.payApart(10));
+		});
+	}
+
+	@Test
 	void dashDisablesTheMethodAndNeedsNoDatabase() {
-		Locks.application(Configured.class).withPropertyValues("job.once=-", "lock.on-mistake=fail").run((context) -> {
+		Locks.application(Configured.class).withPropertyValues("job.once=-").run((context) -> {
 			Configured job = context.getBean(Configured.class);
 			assertThat(job.run()).isNull();
 			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(job::runOrThrow)
@@ -109,7 +148,7 @@ class OnceMistakesTests {
 				"spring.application.name=shop", "spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1"));
 		assertCorrect(application(Configured.class).withPropertyValues("job.once=1d", "spring.application.name=other",
 				"spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1"));
-		renamed.withPropertyValues("lock.namespace=shop", "lock.on-mistake=fail")
+		renamed.withPropertyValues("lock.namespace=shop")
 			.run((context) -> assertThatExceptionOfType(WorkAlreadyDoneException.class)
 				.isThrownBy(() -> context.getBean(Charging.class).charge(1)));
 	}
@@ -162,6 +201,25 @@ class OnceMistakesTests {
 
 		@DistributedLock(key = "report", mode = LockMode.CORRECTNESS, once = "@monthly")
 		public void monthly() {
+		}
+
+	}
+
+	static class Webhook {
+
+		@DistributedLock(key = "pay:#{#id}", mode = LockMode.CORRECTNESS, once = "${job.once}")
+		public void pay(long id) {
+			Assert.state(id > 0, "No such payment");
+		}
+
+		@Transactional(propagation = Propagation.REQUIRES_NEW)
+		@DistributedLock(key = "apart:#{#id}", mode = LockMode.CORRECTNESS, once = "${job.once}")
+		public void payApart(long id) {
+		}
+
+		@DistributedLock(key = "mail:#{args[0]}", mode = LockMode.CORRECTNESS, once = "${job.once}",
+				repeatFailed = false)
+		public void mail(long id) {
 		}
 
 	}

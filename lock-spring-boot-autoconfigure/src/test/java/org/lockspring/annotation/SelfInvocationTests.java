@@ -29,37 +29,26 @@ class SelfInvocationTests {
 		Locks
 			.application(Orders.class, Others.class, Locked.class, Steps.class, QuietSteps.class, Texts.class,
 					WithDefault.class)
+			.withPropertyValues("lock.on-mistake=warn")
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(reported(output, "SelfInvocationTests.java")).isEqualTo(marked(SOURCE));
 	}
 
 	@Test
-	void warningNamesTheMethodTheLineAndTheRemedy(CapturedOutput output) {
+	void refusalNamesTheMethodTheLineAndTheRemedy() {
 		Locks.application(Steps.class)
-			.run((context) -> assertThat(Locks.warnings(output)).singleElement()
-				.asString()
-				.contains("SelfInvocationTests.Steps#step()",
-						"org.lockspring.annotation.SelfInvocationTests$Template.run(SelfInvocationTests.java:",
-						"another bean", "LockTemplate", "lock.annotation.mode=aspectj", "lock.intended.call-on-this"));
+			.run((context) -> assertThat(Locks.refusal(context)).hasMessageContainingAll(
+					"SelfInvocationTests.Steps#step()",
+					"org.lockspring.annotation.SelfInvocationTests$Template.run(SelfInvocationTests.java:",
+					"another bean", "LockTemplate", "lock.annotation.mode=aspectj", "lock.intended.call-on-this"));
 	}
 
 	@Test
-	void intendedCallIsNotLogged(CapturedOutput output) {
+	void intendedCallStartsAndIsNotLogged(CapturedOutput output) {
 		Locks.application(Steps.class)
-			.withPropertyValues("lock.intended.call-on-this=*")
+			.withPropertyValues("lock.intended.call-on-this=SelfInvocationTests.Steps#step")
 			.run((context) -> assertThat(context).hasNotFailed());
 		assertThat(Locks.warnings(output)).isEmpty();
-	}
-
-	@Test
-	void warningIsAMistake() {
-		Locks.application(Steps.class)
-			.withPropertyValues("lock.on-mistake=fail")
-			.run((context) -> assertThat(Locks.refusal(context).getSubject())
-				.isEqualTo("SelfInvocationTests.Steps#step()"));
-		Locks.application(Steps.class)
-			.withPropertyValues("lock.on-mistake=fail", "lock.intended.call-on-this=*")
-			.run((context) -> assertThat(context).hasNotFailed());
 	}
 
 	/** Return the lines that the warnings name, in their order in the file. */

@@ -143,7 +143,7 @@ class WorkOnceStartTests {
 
 	static class SeveralKeys {
 
-		@DistributedLock(key = "#keys", mode = LockMode.CORRECTNESS, once = "1d")
+		@DistributedLock(key = "#keys", mode = LockMode.CORRECTNESS, once = "@daily")
 		public void run(String... keys) {
 		}
 

@@ -24,23 +24,24 @@ class LockMistakesTests {
 
 	@Test
 	void mistakeIsLoggedOnceAndListedWithTheAssumptions(CapturedOutput output) {
-		this.runner.withPropertyValues("lock.correctness.unmet-assumptions=fail").run((context) -> {
-			LockMistakes mistakes = LockMistakes.of(context);
-			mistakes.reporter().refuse(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
-			mistakes.reporter().refuse(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
-			assertThat(output.getAll()).containsOnlyOnce("Orders#ship key: it is a constant. Write #id");
-			LockAssumptions assumptions = context.getBean(LockAssumptions.class);
-			assertThat(assumptions.latest()).singleElement().satisfies((entry) -> {
-				assertThat(entry.statement()).isEqualTo("Orders#ship key: it is a constant");
-				assertThat(entry.remedy()).startsWith("Write #id");
+		this.runner.withPropertyValues("lock.correctness.unmet-assumptions=fail", "lock.on-mistake=warn")
+			.run((context) -> {
+				LockMistakes mistakes = LockMistakes.of(context);
+				mistakes.reporter().refuse(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+				mistakes.reporter().refuse(Risk.CONSTANT_KEY, "Orders#ship key", "it is a constant", "Write #id");
+				assertThat(output.getAll()).containsOnlyOnce("Orders#ship key: it is a constant. Write #id");
+				LockAssumptions assumptions = context.getBean(LockAssumptions.class);
+				assertThat(assumptions.latest()).singleElement().satisfies((entry) -> {
+					assertThat(entry.statement()).isEqualTo("Orders#ship key: it is a constant");
+					assertThat(entry.remedy()).startsWith("Write #id");
+				});
+				assertThat(assumptions.unmet()).as("what degrades the health").isEmpty();
 			});
-			assertThat(assumptions.unmet()).as("what degrades the health").isEmpty();
-		});
 	}
 
 	@Test
-	void propertyTurnsEveryReportIntoAFailure() {
-		this.runner.withPropertyValues("lock.on-mistake=fail").run((context) -> {
+	void errorFailsEachTime() {
+		this.runner.run((context) -> {
 			for (int call = 0; call < 2; call++) {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
 					.isThrownBy(() -> LockMistakes.of(context)

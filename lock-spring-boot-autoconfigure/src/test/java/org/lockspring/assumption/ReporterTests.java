@@ -74,8 +74,9 @@ class ReporterTests {
 	@Test
 	void misspelledIdIsReported() {
 		this.failing.withPropertyValues("lock.intended.unused-tokn=*")
-			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContaining("Write lock.intended.unused-token"));
+			.run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
+				.asString()
+				.contains("Write lock.intended.unused-token"));
 	}
 
 	@Test
@@ -83,7 +84,8 @@ class ReporterTests {
 		this.failing
 			.withBean(LockTemplate.class, () -> new LockTemplate(new MemoryLockBackend(), new LockSettings("own")))
 			.run((context) -> {
-				context.getBean(LockTemplate.class).execute("k", (lease) -> Stream.of("lazy"));
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> context.getBean(LockTemplate.class).execute("k", (lease) -> Stream.of("lazy")));
 
 				assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
 					.asString()
@@ -121,7 +123,7 @@ class ReporterTests {
 	}
 
 	private static void report(BeanFactory context, Risk risk, String subject) {
-		context.getBean(Reporter.class).report(risk, subject, "it is wrong", "Correct it");
+		context.getBean(Reporter.class).refuse(risk, subject, "it is wrong", "Correct it");
 	}
 
 }

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 import javax.sql.DataSource;
 
@@ -21,6 +23,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.internal.check.BackendMoveCheck;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.NamedLocks;
 import org.lockspring.jdbc.internal.lock.LockTraces;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.sql.LockTables;
@@ -30,12 +33,14 @@ import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -43,6 +48,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.mockito.ArgumentMatchers.anyString;
@@ -74,20 +80,21 @@ class BackendMoveTests {
 
 	private static List<String> reports(ApplicationContextRunner runner, String... properties) {
 		List<String> reports = new ArrayList<>();
-		runner.withPropertyValues(properties).run((context) -> reports.addAll(afterSearch(context)));
+		runner.withPropertyValues(properties)
+			.withPropertyValues("lock.on-mistake=warn")
+			.run((context) -> reports.addAll(afterSearch(context)));
 		return reports;
 	}
 
 	private static List<String> afterSearch(AssertableApplicationContext context) {
-		context.getBeanProvider(BackendMoveCheck.class)
-			.ifAvailable((check) -> Optional.ofNullable(check.running().get()).ifPresent(CompletableFuture::join));
+		context.getBeanProvider(BackendMoveCheck.class).ifAvailable((check) -> check.running().join());
 		return ReportedMistakes.of(context);
 	}
 
 	@Test
-	void addingRedisIsReportedAndStillMovesTheLocks() {
+	void addingRedisStopsTheStart() {
 		lock(this.withDatabase, LockMode.EFFICIENCY);
-		this.withRedis.run((context) -> {
+		this.withRedis.withPropertyValues("lock.on-mistake=warn").run((context) -> {
 			assertThat(afterSearch(context)).singleElement()
 				.asString()
 				.contains("now in 'redis'", "had them in 'jdbc'",
@@ -95,7 +102,7 @@ class BackendMoveTests {
 						"set lock.efficiency.backend=redis and lock.correctness.backend=redis");
 			assertThat(context.getBean(LockBackends.class).efficiency().name()).isEqualTo("redis");
 		});
-		this.withRedis.withPropertyValues("lock.on-mistake=fail")
+		this.withRedis
 			.run((context) -> assertThat(context).getFailure().isInstanceOf(InvalidLockDefinitionException.class));
 	}
 
@@ -120,8 +127,7 @@ class BackendMoveTests {
 		assertThat(reports(after)).singleElement()
 			.asString()
 			.contains("now in '" + added + "'", "had them in 'mongodb'", "set lock.efficiency.backend=mongodb");
-		after.withPropertyValues("lock.on-mistake=fail")
-			.run((context) -> assertThat(context).getFailure().hasMessageContaining("had them in 'mongodb'"));
+		after.run((context) -> assertThat(context).getFailure().hasMessageContaining("had them in 'mongodb'"));
 		assertThat(reports(after, "lock.efficiency.backend=mongodb")).isEmpty();
 	}
 
@@ -179,11 +185,11 @@ class BackendMoveTests {
 			}
 
 		};
-		assertThat(reports(this.withRedis, "lock.tables.initialize=never", "lock.on-mistake=fail")).isEmpty();
+		lock(this.withRedis.withPropertyValues("lock.tables.initialize=never"), LockMode.EFFICIENCY);
 	}
 
 	@Test
-	void slowDatabaseIsReportedAfterStartup() {
+	void firstLockWaitsForASlowDatabase() {
 		lock(this.withDatabase, LockMode.EFFICIENCY);
 		CompletableFuture<Void> started = new CompletableFuture<>();
 		this.database = new DelegatingDataSource(this.database) {
@@ -195,10 +201,58 @@ class BackendMoveTests {
 			}
 
 		};
-		this.withRedis.withPropertyValues("lock.tables.initialize=never", "lock.on-mistake=fail").run((context) -> {
+		this.withRedis.withPropertyValues("lock.tables.initialize=never").run((context) -> {
+			FutureTask<Void> first = new FutureTask<>(() -> assertLocksAreRefused(context), null);
+			Thread caller = new Thread(first);
+			caller.start();
+			await().until(() -> first.isDone() || caller.getState() == Thread.State.TIMED_WAITING);
 			started.complete(null);
-			await().until(() -> ReportedMistakes.of(context).size() == 1);
+			first.get();
 		});
+	}
+
+	@Test
+	void firstLockAsksADatabaseThatWasDownAtTheStart() {
+		lock(this.withDatabase, LockMode.EFFICIENCY);
+		AtomicBoolean down = new AtomicBoolean(true);
+		this.database = new DelegatingDataSource(this.database) {
+
+			@Override
+			public Connection getConnection() throws SQLException {
+				if (down.get()) {
+					throw new SQLException("Down");
+				}
+				return super.getConnection();
+			}
+
+		};
+
+		this.withRedis.withPropertyValues("lock.tables.initialize=never").run((context) -> {
+			context.getBean(BackendMoveCheck.class).running().join();
+			down.set(false);
+			assertLocksAreRefused(context);
+		});
+	}
+
+	@Test
+	void lockDuringTheStartWaitsForTheCheck() {
+		lock(this.withDatabase, LockMode.EFFICIENCY);
+		AtomicBoolean ran = new AtomicBoolean();
+
+		this.withRedis
+			.withInitializer((context) -> ((GenericApplicationContext) context).registerBean(InitializingBean.class,
+					() -> () -> context.getBean(LockTemplate.class)
+						.execute(LockRequest.of("k"), (lease) -> ran.getAndSet(true))))
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("had them in 'jdbc'"));
+		assertThat(ran).isFalse();
+	}
+
+	private static void assertLocksAreRefused(AssertableApplicationContext context) {
+		assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> context.getBean(LockTemplate.class).execute(LockRequest.of("k"), (lease) -> null))
+			.withMessageContaining("had them in 'jdbc'");
+		assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> context.getBean(NamedLocks.class).acquire("k", "ada", Duration.ofSeconds(1)));
 	}
 
 	@Test
@@ -213,7 +267,8 @@ class BackendMoveTests {
 		this.database = new SingleConnectionDataSource(connection, true);
 		// A start that waited would wait for ever, since the connection succeeds
 		assertTimeoutPreemptively(Duration.ofMinutes(2),
-				() -> this.withRedis.withPropertyValues("lock.tables.initialize=never", "lock.jdbc.timeout=1h")
+				() -> this.withRedis
+					.withPropertyValues("lock.tables.initialize=never", "lock.jdbc.timeout=1h", "lock.on-mistake=warn")
 					.run((context) -> {
 						assertThat(ReportedMistakes.of(context)).isEmpty();
 						started.complete(null);

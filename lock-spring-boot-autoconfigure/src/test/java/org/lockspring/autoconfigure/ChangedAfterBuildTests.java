@@ -45,6 +45,7 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.javapoet.ClassName;
+import org.springframework.util.StringUtils;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -80,12 +81,26 @@ class ChangedAfterBuildTests {
 	}
 
 	@Test
-	void locksThatWereBuiltInMemoryWarnIfTheSwitchIsUnset() {
-		assertThat(disabled.run()).singleElement()
-			.asString()
-			.startsWith("lock.enabled: it is not set, but was false")
-			.contains("has fixed the locks in the memory");
-		assertThat(disabled.run("lock.enabled=off")).isEmpty();
+	void locksThatWereBuiltInMemoryNeedTheSwitchAtRunTimeToo() {
+		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(disabled::start)
+			.withMessageContainingAll("lock.enabled: it is not set, but was false",
+					"has fixed the locks in the memory");
+		assertThat(disabled.start("lock.enabled=off")).isEmpty();
+	}
+
+	@Test
+	void backendThatDiffersFromTheBuildStopsTheStart() {
+		assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> configured.start("lock.fencing.heal=true", "lock.listeners.enabled=false",
+					"lock.etcd.endpoints=http://127.0.0.1:2", "lock.correctness.backend=memory"))
+			.withMessageContaining("lock.efficiency.backend: it is not set, but was memory");
+	}
+
+	@Test
+	void onlyASwitchThatIsTurnedOffStillStarts() {
+		assertThat(plain.start("lock.enabled=false")).hasSize(1);
+		assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> plain.start("lock.fencing.heal=true"));
 	}
 
 	@ParameterizedTest
@@ -190,13 +205,18 @@ class ChangedAfterBuildTests {
 			}
 		}
 
+		/** Return all reports about the build, without stopping at an error. */
+		List<String> run(String... properties) {
+			return start(StringUtils.addStringToArray(properties, "lock.on-mistake=warn"));
+		}
+
 		/** Start the application, and return the reports about its build. */
 		@SuppressWarnings("unchecked")
-		List<String> run(String... properties) {
+		List<String> start(String... properties) {
 			try (GenericApplicationContext context = new GenericApplicationContext()) {
 				((ApplicationContextInitializer<GenericApplicationContext>) BeanUtils
 					.instantiateClass(this.initializer)).initialize(context);
-				TestPropertyValues.of(properties).and("lock.on-mistake=fail").applyTo(context);
+				TestPropertyValues.of(properties).applyTo(context);
 				context.refresh();
 				return LockMistakes.of(context)
 					.listWithSuspected()

@@ -103,10 +103,13 @@ class ExistingApplicationTests {
 
 	@Test
 	void anAspectMayApplyToEverythingButSpring() {
-		this.contextRunner.withUserConfiguration(AroundAllButSpring.class, Job.class).run((context) -> {
-			assertThat(context).hasNotFailed();
-			assertThat(context.getBean(Job.class).holds()).isTrue();
-		});
+		this.contextRunner.withUserConfiguration(AroundAllButSpring.class, Job.class)
+			// The aspect wraps the pool too
+			.withPropertyValues("lock.intended.shared-pool=jdbc")
+			.run((context) -> {
+				assertThat(context).hasNotFailed();
+				assertThat(context.getBean(Job.class).holds()).isTrue();
+			});
 	}
 
 	@Test

@@ -122,7 +122,7 @@ class LockAutoConfigurationTests {
 	void namespaceTtlAndWaitTimeAreProperties() {
 		this.onRedis
 			.withPropertyValues("lock.namespace=shop", "lock.ttl=7s", "lock.wait-time=3s",
-					"lock.redis.fence-retention=1h")
+					"lock.redis.fence-retention=2h")
 			.run((context) -> {
 				assertThat(context.getBean(LockSettings.class)).usingRecursiveComparison()
 					.ignoringFields("instance")
@@ -130,8 +130,8 @@ class LockAutoConfigurationTests {
 				context.getBean(LockTemplate.class)
 					.execute(LockRequest.of("retention").withMode(LockMode.CORRECTNESS), (lease) -> {
 						assertThat((Long) RedisServer.shared().command("PTTL", lease.name())).isBetween(1L, 7000L);
-						assertThat((Long) RedisServer.shared().command("TTL", lease.name() + ":fence")).isBetween(3590L,
-								3600L);
+						assertThat((Long) RedisServer.shared().command("TTL", lease.name() + ":fence")).isBetween(7190L,
+								7200L);
 						return null;
 					});
 			});

@@ -66,7 +66,8 @@ class LockedMethodTests {
 	@BeforeEach
 	void start() {
 		redis.flush();
-		this.one = Instance.start(redis.port(), Beans.class);
+		this.one = Instance.start(redis.port(), Beans.class,
+				"lock.intended.call-on-this=LockedMethodTests.Jobs#asserting");
 		this.two = Instance.start(redis.port());
 		this.jobs = this.one.get(Jobs.class);
 	}

@@ -11,6 +11,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -40,10 +41,29 @@ class ModeConflictTests {
 		context.getBean(LockTemplate.class).execute(LockRequest.of(key).withMode(mode), (lease) -> null);
 	}
 
+	private ApplicationContextRunner warning() {
+		return this.runner.withPropertyValues("lock.on-mistake=warn");
+	}
+
+	@Test
+	void annotationsStopTheStart() {
+		this.runner.withBean(Orders.class)
+			.run((context) -> assertThat(context).getFailure().hasMessageContaining("Use mode = CORRECTNESS here too"));
+	}
+
+	@Test
+	void idsThatAreEqualByChanceAreAWarning() {
+		this.runner.withBean(Unrelated.class).run((context) -> {
+			context.getBean(Unrelated.class).book("42");
+			context.getBean(Unrelated.class).run("42");
+			assertThat(LockMistakes.of(context).listWithSuspected().toString()).contains("key-in-two-stores");
+		});
+	}
+
 	@ParameterizedTest
 	@ValueSource(strings = { "jdbc", "transaction" })
 	void annotationsAreReportedAtStartupAndNotAgainByTheirCalls(String backend) {
-		this.runner.withPropertyValues("lock.correctness.backend=" + backend).withBean(Orders.class).run((context) -> {
+		warning().withPropertyValues("lock.correctness.backend=" + backend).withBean(Orders.class).run((context) -> {
 			assertThat(ReportedMistakes.of(context)).singleElement()
 				.asString()
 				.contains("Orders#cancel: the key 'order:{orderId}'", "in 'memory'", "in '" + backend + "'",
@@ -56,7 +76,7 @@ class ModeConflictTests {
 
 	@Test
 	void constantKeysAndElementsOfListsAreCompared() {
-		this.runner.withBean(Accounts.class)
+		warning().withBean(Accounts.class)
 			.run((context) -> assertThat(ReportedMistakes.of(context)).hasSize(2)
 				.anyMatch((report) -> report.contains("Accounts#preview: the key 'closing'"))
 				.anyMatch((report) -> report.contains("Accounts#deposit: the key 'account:{id}'")));
@@ -79,7 +99,7 @@ class ModeConflictTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "jdbc", "transaction" })
 	void templateIsReportedOnceWithoutItsArguments(String backend) {
-		this.runner.withPropertyValues("lock.correctness.backend=" + backend).run((context) -> {
+		warning().withPropertyValues("lock.correctness.backend=" + backend).run((context) -> {
 			lock(context, "user:ann", EFFICIENCY);
 			lock(context, "user:bob", CORRECTNESS);
 			assertThat(ReportedMistakes.of(context)).isEmpty();
@@ -103,7 +123,7 @@ class ModeConflictTests {
 
 	@Test
 	void failureAffectsOnlyTheLaterModeAndReleasesItsLock() {
-		this.runner.withPropertyValues("lock.on-mistake=fail").run((context) -> {
+		this.runner.run((context) -> {
 			for (int call = 0; call < 2; call++) {
 				lock(context, "k", CORRECTNESS);
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)

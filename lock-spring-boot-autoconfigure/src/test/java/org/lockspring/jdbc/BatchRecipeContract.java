@@ -22,6 +22,8 @@ import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.once.CurrentRun;
 import org.lockspring.once.LockRuns;
+import org.lockspring.testing.LockMistakes;
+
 import org.springframework.batch.core.BatchStatus;
 import org.springframework.batch.core.configuration.annotation.EnableBatchProcessing;
 import org.springframework.batch.core.configuration.annotation.EnableJdbcJobRepository;
@@ -52,6 +54,8 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
@@ -80,7 +84,7 @@ abstract class BatchRecipeContract {
 		new ApplicationContextRunner().withUserConfiguration(Application.class)
 			.withBean("dataSource", DataSource.class, () -> database)
 			.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=" + backend,
-					"lock.tables.initialize=always", "lock.on-mistake=fail")
+					"lock.tables.initialize=always")
 			.run((context) -> {
 				// The job was deployed before the last tick
 				jdbc.update("UPDATE lock_run SET started_at = ?", Instant.now().minus(Duration.ofDays(2)).toString());
@@ -102,6 +106,7 @@ abstract class BatchRecipeContract {
 					.containsOnlyOnce(Outcome.COMMITTED);
 				assertThat(jdbc.queryForList("SELECT name FROM steps", String.class)).containsExactlyInAnyOrder("read",
 						"pay");
+				assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
 			});
 	}
 
@@ -156,6 +161,7 @@ abstract class BatchRecipeContract {
 		@Scheduled(cron = "0 */10 * * * *", zone = "Europe/Berlin")
 		@DistributedLock(key = "settlement", mode = LockMode.CORRECTNESS, once = "0 0 6 * * *", fromNextTick = true,
 				onBusy = OnBusy.SKIP)
+		@Transactional(isolation = Isolation.READ_COMMITTED)
 		public void settle() {
 			LocalDate day = CurrentRun.period().begin().toLocalDate();
 			BatchStatus status = this.outside.execute((none) -> start(day));

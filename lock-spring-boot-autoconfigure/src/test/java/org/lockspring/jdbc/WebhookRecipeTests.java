@@ -34,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 @Tag("extended")
 @SpringBootTest(classes = WebhookRecipeTests.Application.class,
 		properties = { "lock.efficiency.backend=memory", "lock.correctness.backend=memory", "spring.data.redis.port=1",
-				"spring.datasource.generate-unique-name=true" })
+				"spring.datasource.generate-unique-name=true", "lock.on-mistake=warn" })
 @AutoConfigureMockMvc
 class WebhookRecipeTests {
 

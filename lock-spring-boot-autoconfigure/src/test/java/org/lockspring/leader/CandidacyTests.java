@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.leader.Instances.Journal;
 import org.lockspring.leader.Instances.Scheduling;
+
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
@@ -20,7 +21,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.util.ReflectionTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatException;
 import static org.awaitility.Awaitility.await;
 import static org.lockspring.leader.Instances.election;
 
@@ -97,11 +97,8 @@ class CandidacyTests {
 	}
 
 	@Test
-	void standingWithoutSchedulingIsReportedUnlessIntended() {
-		assertThatException().isThrownBy(() -> this.instances.start(Job.class, Unscheduled.class))
-			.withStackTraceContaining("CandidacyTests.Job#run")
-			.withStackTraceContaining("lock.intended.leader-without-scheduling");
-		assertThat(stands("lock.leader.participation=always", Job.class, Unscheduled.class)).isTrue();
+	void participationOverridesTheLackOfScheduling() {
+		assertThat(stands("lock.leader.participation=always", Job.class)).isTrue();
 	}
 
 	@Test
@@ -131,13 +128,6 @@ class CandidacyTests {
 	@Test
 	void exclusionLeavesOtherElectionsAlone() {
 		assertThat(stands("lock.leader.excluded=reports", Unscheduled.class, OtherElection.class)).isTrue();
-	}
-
-	@Test
-	void exclusionOfAnUnknownElectionIsReported() {
-		assertThatException().isThrownBy(() -> this.instances.start("lock.leader.excluded=job", Unscheduled.class))
-			.withStackTraceContaining("no election is named 'job'")
-			.withStackTraceContaining("[jobs]");
 	}
 
 	static class Job {

@@ -69,9 +69,10 @@ class LeadershipTests {
 	}
 
 	@Test
-	void leadershipIsRenewedWithoutALimit() {
+	void leadershipIsRenewedWithoutALimitOrAWarning(CapturedOutput output) {
 		VirtualCandidate leader = startCandidate();
-		this.time.advance(new LockSettings("app").maxHold().multipliedBy(2));
+		this.time.advance(Duration.ofHours(2));
+		assertThat(output).doesNotContain("over an hour");
 		assertThat(leader.events).singleElement().isInstanceOf(LeadershipGrantedEvent.class);
 		assertThat(leader.election.isLeader()).isTrue();
 	}

@@ -2,24 +2,17 @@ package org.lockspring.redis;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Properties;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingToken;
-import org.lockspring.internal.report.Reporter;
 import org.lockspring.testing.CheckedThread;
-import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -27,8 +20,6 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
@@ -38,7 +29,6 @@ import static org.awaitility.Awaitility.await;
 /** The counters that released locks leave in Redis. */
 @Tag("slow")
 @UsesServer("redis")
-@ExtendWith(OutputCaptureExtension.class)
 class OldCountersTests {
 
 	private static final LockRequest REQUEST = LockRequest.of("k")
@@ -88,43 +78,6 @@ class OldCountersTests {
 			awaitExpiry();
 			assertThat(List.of(ahead, healed, token(locks))).isSorted().doesNotHaveDuplicates();
 		});
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "CORRECTNESS, 7d, 1", "CORRECTNESS, 1h, 0", "EFFICIENCY, 7d, 0" })
-	void nearlyFullServerGetsOneWarningThatFailsNothing(LockMode mode, String retention, int warnings,
-			CapturedOutput output) {
-		this.server.command("SETRANGE", "sessions", "40000000", "x");
-		this.application.withPropertyValues("lock.redis.fence-retention=" + retention).run((context) -> {
-			RedisLockBackend backend = context.getBean(RedisLockBackend.class);
-			this.server.command("CONFIG", "SET", "maxmemory", "200mb");
-			backend.assumptions(mode);
-			assertThat(output).doesNotContain("three quarters");
-			this.server.command("CONFIG", "SET", "maxmemory", "50mb");
-			backend.assumptions(mode);
-			LockAssumptions assumptions = context.getBean(LockAssumptions.class);
-			assumptions.use(mode);
-			assumptions.require();
-			assertThat(output.getAll()
-				.lines()
-				.filter((line) -> line.matches(".*WARN.*three quarters.*fence-retention=1h.*"))).hasSize(warnings);
-			assertThat(assumptions.unmet()).isEmpty();
-			assertThat(LockMistakes.of(context).list()).isEmpty();
-		});
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "100, 1000, 1", "1000, 100, 0", "0, 100, 1", "0, 1000, 0", "0, hidden, 0" })
-	void eachNodeIsComparedWithItsOwnLimitOrItsMachine(String maxmemory, String machine, int reports) {
-		Properties info = new Properties();
-		info.setProperty("a:1.used_memory", "1");
-		info.setProperty("a:1.maxmemory", "10");
-		info.setProperty("b:1.used_memory", "80");
-		info.setProperty("b:1.maxmemory", maxmemory);
-		info.setProperty("b:1.total_system_memory", machine);
-		Reporter reporter = LockMistakes.failing().reporter();
-		RedisMemory.check(info, Duration.ofDays(7), reporter);
-		assertThat(reporter.reports()).hasSize(reports);
 	}
 
 	private void awaitExpiry() {

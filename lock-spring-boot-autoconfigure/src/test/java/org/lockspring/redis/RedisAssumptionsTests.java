@@ -42,7 +42,7 @@ class RedisAssumptionsTests {
 	void connect() {
 		this.connections = Connections.lettuce(this.server);
 		this.assumptions = new RedisAssumptions(this.connections, new KeylessCommands(this.connections),
-				Duration.ofHours(1), new Reporter());
+				new Reporter());
 	}
 
 	@AfterEach
@@ -128,8 +128,7 @@ class RedisAssumptionsTests {
 			nodes.afterPropertiesSet();
 			nodes.start();
 			try {
-				RedisAssumptions all = new RedisAssumptions(nodes, new KeylessCommands(nodes), Duration.ofHours(1),
-						new Reporter());
+				RedisAssumptions all = new RedisAssumptions(nodes, new KeylessCommands(nodes), new Reporter());
 				assertThat(all.check(LockMode.CORRECTNESS)).extracting(Assumption::finding)
 					.containsExactly(Finding.UNCHECKED, Finding.HOLDS, Finding.HOLDS, Finding.UNCHECKED,
 							Finding.UNCHECKED);
@@ -153,8 +152,7 @@ class RedisAssumptionsTests {
 					new RedisSentinelConfiguration(RedisSentinel.MASTER_NAME, Set.of(sentinel.sentinel().toString())));
 			client.afterPropertiesSet();
 			client.start();
-			this.assumptions = new RedisAssumptions(client, new KeylessCommands(client), Duration.ofHours(1),
-					new Reporter());
+			this.assumptions = new RedisAssumptions(client, new KeylessCommands(client), new Reporter());
 			try {
 				await().until(() -> find(LockMode.EFFICIENCY, "Sentinel").evidence().startsWith("2 "));
 				assertThat(find(LockMode.EFFICIENCY, "Sentinel").finding()).isEqualTo(Finding.VIOLATED);
@@ -175,8 +173,7 @@ class RedisAssumptionsTests {
 		this.server.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-info", "-config", "-time");
 		LettuceConnectionFactory limited = Connections.lettuce(this.server, "app", "secret");
 		try {
-			RedisAssumptions unknown = new RedisAssumptions(limited, new KeylessCommands(limited), Duration.ofHours(1),
-					new Reporter());
+			RedisAssumptions unknown = new RedisAssumptions(limited, new KeylessCommands(limited), new Reporter());
 			for (LockMode mode : LockMode.values()) {
 				assertThat(unknown.check(mode))
 					.allSatisfy((assumption) -> assertThat(assumption.finding()).isEqualTo(Finding.UNCHECKED));

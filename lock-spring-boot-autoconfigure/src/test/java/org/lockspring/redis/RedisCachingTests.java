@@ -78,13 +78,6 @@ class RedisCachingTests {
 	}
 
 	@Test
-	void lockedHitsAreReportedUnlessACallerReadsTheSameCacheWithoutALock() {
-		this.application.withUserConfiguration(PriceLoader.class, Stranger.class, WrongCallers.class)
-			.run((context) -> assertThat(reports(context))
-				.anyMatch((report) -> report.matches(".*PriceLoader#load.*cache hits.*")));
-	}
-
-	@Test
 	void onlyAsynchronousWritesUnderALockAreReported() {
 		// The beans are checked in this order
 		this.application.withBean(Prices.class)
@@ -190,41 +183,6 @@ class RedisCachingTests {
 		@Cacheable(cacheNames = "prices", sync = true)
 		public String load(String market) {
 			return this.computation.run(market);
-		}
-
-	}
-
-	static class Stranger {
-
-		@Cacheable("prices")
-		public String of(String market) {
-			return market;
-		}
-
-	}
-
-	static class WrongCallers {
-
-		private final PriceLoader loader;
-
-		WrongCallers(PriceLoader loader) {
-			this.loader = loader;
-		}
-
-		@Cacheable("other")
-		public String otherCache(String market) {
-			return this.loader.load(market);
-		}
-
-		@CachePut("prices")
-		public String withoutHits(String market) {
-			return this.loader.load(market);
-		}
-
-		@DistributedLock("outer:#{#market}")
-		@Cacheable(cacheNames = "prices", sync = true)
-		public String locked(String market) {
-			return this.loader.load(market);
 		}
 
 	}

@@ -25,6 +25,7 @@ import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
+
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -143,7 +144,9 @@ class RedisReleaseTests {
 			LockEntry entry = granted(this.backend, LockMode.EFFICIENCY, "app:{other}");
 			LockLease lease = template.acquireDetached(LockRequest.of("k").withAutoRenew(false));
 			this.connections.stop();
-			assertThat(entry.release()).isCompletedExceptionally();
+			assertThat(entry.release()).failsWithin(LongTtl.VALUE)
+				.withThrowableThat()
+				.withCauseInstanceOf(LockUnavailableException.class);
 			lease.close();
 			this.connections.start();
 			await().until(() -> acquire(this.backend, LockMode.EFFICIENCY, "app:{k}") instanceof Acquisition.Granted);

@@ -1,6 +1,5 @@
 package org.lockspring.redis;
 
-import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
 
@@ -28,8 +27,7 @@ class RedisVersionTests {
 		RedisConnectionFactory factory = mock(RedisConnectionFactory.class, RETURNS_DEEP_STUBS);
 		given(factory.getConnection().serverCommands().info()).willReturn(info);
 		Reporter reporter = new Reporter();
-		RedisAssumptions assumptions = new RedisAssumptions(factory, new KeylessCommands(factory), Duration.ofHours(1),
-				reporter);
+		RedisAssumptions assumptions = new RedisAssumptions(factory, new KeylessCommands(factory), reporter);
 		assumptions.check(LockMode.EFFICIENCY);
 		assertThat(reporter.reports()).extracting(Report::subject).containsExactly("Redis 6.0");
 	}

@@ -39,7 +39,6 @@ import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
@@ -117,14 +116,11 @@ class AdapterStartTests {
 
 	@ParameterizedTest
 	@EnumSource
-	void defaultNamespaceIsReportedWithoutFailing(Use use) {
-		use.in(this.withTables).withPropertyValues("lock.on-mistake=fail").run((context) -> {
-			assertThat(reports(context)).contains("lock.namespace: it is not set", "lock.namespace=server");
+	void adapterNeedsNoNamespace(Use use) {
+		use.in(this.withTables).run((context) -> {
+			assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
 			assertThat(context.getBean(LockAssumptions.class).modes()).containsExactly(LockMode.EFFICIENCY);
 		});
-		use.in(this.withTables)
-			.withPropertyValues("lock.namespace=server")
-			.run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty());
 	}
 
 	@Test
@@ -150,10 +146,6 @@ class AdapterStartTests {
 	private static void createTable(DataSource database) {
 		new ResourceDatabasePopulator(new ClassPathResource("org/lockspring/jdbc/schema-lock-h2.sql"))
 			.execute(database);
-	}
-
-	private static String reports(ApplicationContext context) {
-		return LockMistakes.of(context).listWithSuspected().toString();
 	}
 
 	enum Use {

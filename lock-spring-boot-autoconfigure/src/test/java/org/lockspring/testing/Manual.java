@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.springframework.boot.json.JsonParserFactory;
@@ -54,16 +55,11 @@ public final class Manual {
 
 	/** Return the README's {@code application.yml}, with the properties for fencing. */
 	public static String readmeYaml() {
-		return String.join("", readmeYamlBlocks());
-	}
-
-	/** Return the parts of that file. The first lock needs only the first part. */
-	public static List<String> readmeYamlBlocks() {
 		return Pattern.compile("(?s)```yaml\n(.*?)```")
 			.matcher(read(ROOT.resolve("README.md")))
 			.results()
 			.map((block) -> block.group(1))
-			.toList();
+			.collect(Collectors.joining());
 	}
 
 	/** Return the properties that an application can set. */

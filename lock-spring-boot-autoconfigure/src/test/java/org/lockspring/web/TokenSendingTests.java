@@ -175,7 +175,7 @@ class TokenSendingTests {
 			.sources(beans)
 			// For SSL, Reactor Netty 1.3.0 needs a native library
 			.properties("spring.http.clients.imperative.factory=jdk", "spring.http.clients.reactive.connector=jdk")
-			.run("--lock.fencing.http.hosts=localhost");
+			.run("--lock.fencing.http.hosts=localhost", "--lock.on-mistake=warn");
 	}
 
 	private List<String> mistakes() {

@@ -9,7 +9,7 @@ class KotlinMistakeTests {
 
     @Test
     fun reportsKeysThatNameAParameter() {
-        Locks.application(KotlinEvents::class.java).run { context ->
+        Locks.application(KotlinEvents::class.java).withPropertyValues("lock.on-mistake=warn").run { context ->
             assertThat(LockMistakes.of(context).list().map { it.remedy().substringBefore(". If") })
                 .containsExactlyInAnyOrder("Write \"event:#{#id}\"", "Write \"order:#{#orderId}\"")
         }

@@ -1,5 +1,7 @@
 package org.lockspring.annotation
 
+import kotlinx.coroutines.coroutineScope
+import kotlinx.coroutines.yield
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.extension.ExtendWith
@@ -14,7 +16,9 @@ class KotlinSelfInvocationTests {
 
     @Test
     fun reportsCallsOnThisAndNoOthers(output: CapturedOutput) {
-        Locks.application(KotlinOrders::class.java).run { context -> assertThat(context).hasNotFailed() }
+        Locks.application(KotlinOrders::class.java, KotlinHolders::class.java)
+            .withPropertyValues("lock.on-mistake=warn")
+            .run { context -> assertThat(context).hasNotFailed() }
         assertThat(SelfInvocationTests.reported(output, "KotlinSelfInvocationTests.kt"))
             .isEqualTo(SelfInvocationTests.marked(SOURCE))
     }
@@ -45,6 +49,70 @@ class KotlinSelfInvocationTests {
             other.ship(1)
             other.ship(1, true)
             Runnable { other.ship(2, true) }.run()
+        }
+
+        open fun byReference(): (Long, Boolean) -> String? {
+            return this::ship; // bypasses
+        }
+
+        open fun inAnObject(): Runnable = object : Runnable {
+            override fun run() {
+                ship(1); // bypasses
+            }
+        }
+
+        open suspend fun inACoroutine() {
+            yield()
+            coroutineScope {
+                yield()
+                ship(1); // bypasses
+            }
+        }
+
+        // A final method runs on the proxy
+        fun onTheProxy() = ship(1)
+
+    }
+
+    interface KotlinApi {
+
+        @DistributedLock("order:#{#id}")
+        fun cancel(id: Long, fast: Boolean = false) = Unit
+
+    }
+
+    open class KotlinHolders : KotlinApi {
+
+        @DistributedLock("order:#{#id}")
+        open fun ship(id: Long = 0, fast: Boolean = false) = Unit
+
+        @DistributedLock("order:#{#id}")
+        open suspend fun pay(id: Long) = yield()
+
+        @DistributedLock("order:#{#id}")
+        open fun withDefaultArguments(id: Long) {
+            ship(id)
+            cancel(id)
+            Runnable { ship(id) }.run()
+            ship(); // bypasses
+        }
+
+        @DistributedLock("order:#{#id}")
+        open suspend fun afterSuspending(id: Long, other: Long) {
+            yield()
+            pay(id)
+            helper(id)
+            coroutineScope {
+                yield()
+                pay(id)
+            }
+            pay(other); // bypasses
+        }
+
+        private suspend fun helper(id: Long) {
+            yield()
+            pay(id)
+            yield()
         }
 
     }

@@ -60,8 +60,8 @@ final class OurLocks implements Contestant {
 		return new SpringApplicationBuilder(configuration).web(WebApplicationType.NONE)
 			.properties("spring.main.banner-mode=off", "logging.level.root=error", "spring.application.name=app",
 					"spring.data.redis.host=127.0.0.1", "spring.data.redis.lettuce.pool.enabled=false",
-					"spring.data.redis.port=" + port, "lock.ttl=" + ttl.toMillis(),
-					"lock.wait-time=" + Contestants.WAIT.toMillis());
+					"spring.data.redis.port=" + port, "lock.ttl=" + ttl.toMillis() + "ms",
+					"lock.wait-time=" + Contestants.WAIT.toMillis() + "ms");
 	}
 
 	ConfigurableApplicationContext context() {

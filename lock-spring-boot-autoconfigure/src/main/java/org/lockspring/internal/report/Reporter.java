@@ -59,19 +59,19 @@ public final class Reporter implements AopInfrastructureBean {
 		beanFactory.getBeanProvider(Reporter.class).ifAvailable((bean) -> this.target = bean);
 	}
 
-	/** Report a certain mistake, as {@link #report(Report)} does. */
+	/** Report an error, as {@link #report(Report)} does. */
 	public void refuse(Risk risk, String subject, String problem, String remedy) {
 		report(new Report(risk, true, subject, problem, remedy));
 	}
 
-	/** Report what may be a mistake, which never fails anything. */
+	/** Report a warning, which never fails anything. */
 	public void warn(Risk risk, String subject, String problem, String remedy) {
 		report(new Report(risk, false, subject, problem, remedy));
 	}
 
 	/**
 	 * Report what a check has found.
-	 * @throws org.lockspring.InvalidLockDefinitionException each time, if it is certain
+	 * @throws org.lockspring.InvalidLockDefinitionException each time, if it is an error
 	 * and mistakes fail
 	 */
 	public void report(Report report) {
@@ -97,13 +97,13 @@ public final class Reporter implements AopInfrastructureBean {
 		}
 		if (first) {
 			logger.warn(report.message()
-					+ ((report.error() && !isFailing()) ? ". (With lock.on-mistake=fail, this is an error.)" : ""));
+					+ ((report.error() && !isFailing()) ? ". (Without lock.on-mistake=warn, this is an error.)" : ""));
 		}
 	}
 
 	/**
-	 * Report a suspected mistake whose consequences differ between calls. Only the first
-	 * report of a case is a WARN. A later one that says more replaces it in the endpoint.
+	 * Report a warning whose consequences differ between calls. Only the first report of
+	 * a case is a WARN. A later one that says more replaces it in the endpoint.
 	 * @param which tells the cases of a risk apart, and contains no argument of a call
 	 */
 	public void reportOnce(Report report, Object which) {

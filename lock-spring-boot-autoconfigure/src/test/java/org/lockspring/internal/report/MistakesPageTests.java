@@ -39,14 +39,15 @@ class MistakesPageTests {
 	}
 
 	/**
-	 * {@code lock.on-mistake} does not apply to servers, so their table has no certainty.
+	 * {@code lock.on-mistake} does not apply to servers, so their table has no column for
+	 * errors.
 	 */
 	private static String table(Topic topic) {
 		boolean mayFail = topic != Topic.SERVERS;
-		String header = mayFail ? "| id | found | certain |\n| --- | --- | --- |\n" : "| id | found |\n| --- | --- |\n";
+		String header = mayFail ? "| id | found | error |\n| --- | --- | --- |\n" : "| id | found |\n| --- | --- |\n";
 		return Stream.of(Risk.values())
 			.filter((risk) -> risk.topic() == topic)
-			.map((risk) -> "| `" + risk.id() + "` | " + risk.description() + (mayFail ? " | " + risk.certainty() : "")
+			.map((risk) -> "| `" + risk.id() + "` | " + risk.description() + (mayFail ? " | " + risk.error() : "")
 					+ " |\n")
 			.collect(Collectors.joining("", header, ""));
 	}

@@ -34,10 +34,10 @@ class Instances {
 		}
 		embeddedRedis.ifAvailable((redis) -> this.properties.putAll(redis.properties()));
 		this.properties
-			.putAll(Map.of("lock.ttl", TTL.toMillis(), "lock.wait-time", "30s", "logging.level.root", "error"));
+			.putAll(Map.of("lock.ttl", TTL.toMillis() + "ms", "lock.wait-time", "30s", "logging.level.root", "error"));
 		if (RunningInstance.WINDOWS) {
 			// The process cannot be stopped there, and must not renew its lock either
-			this.properties.put("lock.renewal.max-hold", TTL.toMillis());
+			this.properties.put("lock.renewal.max-hold", TTL.toMillis() + "ms");
 		}
 	}
 

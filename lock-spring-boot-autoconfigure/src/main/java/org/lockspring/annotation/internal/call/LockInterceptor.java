@@ -56,7 +56,7 @@ public final class LockInterceptor implements MethodInterceptor {
 	/** Create an interceptor, which obtains its templates at the first call. */
 	public LockInterceptor(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards,
 			CallSource source, Reporter reporter) {
-		this.methods = new LockedMethods(beanFactory, mode, guards, reporter);
+		this.methods = new LockedMethods(beanFactory, guards, reporter);
 		this.beans = new LockBeans(beanFactory, source, reporter);
 		this.innerAdvice = new InnerAdviceCheck(this.beans);
 		this.suspension = new CallerSuspension(beanFactory, mode);

@@ -26,15 +26,17 @@ import org.springframework.expression.spel.standard.SpelExpressionParser;
 
 /**
  * Reports text in a key that is taken literally, although it looks like a reference to a
- * parameter or a property. Text in single quotes is intended.
+ * parameter or a property. Text in quotes is intended, unless it has a
+ * {@code #parameter}.
  *
  * @param subject the method and its attribute
  * @param method the method whose parameters the key can use
  * @param names the names of those parameters; none for the name of an election
+ * @param once whether the key has {@code once}, so that a constant skips all later calls
  * @param placeholders finds properties
  * @param reporter receives the reports
  */
-record ConstantKeyCheck(String subject, Method method, List<String> names, Placeholders placeholders,
+record ConstantKeyCheck(String subject, Method method, List<String> names, boolean once, Placeholders placeholders,
 		Reporter reporter) {
 
 	private static final String PATH = "([\\p{L}_][\\p{L}\\w]*(?:\\.[\\p{L}\\w]+(?:\\(\\))?)*)";
@@ -55,6 +57,10 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 
 	/** A call is no address, although both have an {@code @} and a dot. */
 	private static final Pattern BEAN = Pattern.compile("(?<![\\w{])\\{?(@(\\w+)\\.\\w+\\(\\))}?");
+
+	private static final Pattern QUOTED = Pattern.compile("'(?:[^']|'')*+'|\"(?:[^\"]|\"\")*+\"");
+
+	private static final Pattern VARIABLE = Pattern.compile("#" + PATH);
 
 	static List<String> names(Method method) {
 		String[] names = new DefaultParameterNameDiscoverer().getParameterNames(method);
@@ -97,33 +103,63 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 		if (key.expression() == null) {
 			String corrected = withMarked(text, "");
 			corrected = corrected.equals(text) ? withBare(text, annotatedType) : corrected;
-			report(text, corrected, "If the constant is intended, write \"'%s'\"".formatted(text));
+			report(text, corrected, ". If the constant is intended, write \"'%s'\"".formatted(text));
+			return;
 		}
-		else if (text.contains("#{") && new SpelExpressionParser().parseExpression(text,
-				ParserContext.TEMPLATE_EXPRESSION) instanceof CompositeStringExpression template) {
-			StringBuilder used = new StringBuilder();
-			for (Expression part : template.getExpressions()) {
-				used.append((part instanceof LiteralExpression) ? "" : part.getExpressionString() + " ");
-			}
-			String corrected = text;
-			for (Expression part : template.getExpressions()) {
-				if (part instanceof LiteralExpression) {
-					String literal = part.getExpressionString();
-					corrected = corrected.replace(literal, withMarked(literal, used.toString()));
-				}
-			}
-			report(text, corrected, "If the literal text is intended, quote it: #{'text'}");
+		String used = QUOTED.matcher(key.syntax().toStringAST()).replaceAll("");
+		if (!text.contains("#{")) {
+			report(text, withQuoted(text, used), "");
+			return;
 		}
+		Expression template = new SpelExpressionParser().parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
+		String corrected = text;
+		for (Expression part : (template instanceof CompositeStringExpression composite) ? composite.getExpressions()
+				: new Expression[] { template }) {
+			String source = part.getExpressionString();
+			corrected = corrected.replace(source,
+					(part instanceof LiteralExpression) ? withMarked(source, used) : withQuoted(source, used));
+		}
+		// Quotes do not make a #parameter intended
+		report(text, corrected,
+				VARIABLE.matcher(text).results().count() == VARIABLE.matcher(corrected).results().count() ? ""
+						: ". If the literal text is intended, quote it: #{'text'}");
 	}
 
 	private void report(String text, String corrected, String intention) {
 		if (!corrected.equals(text)) {
-			String consequence = corrected.contains("#{#") ? "so calls with different arguments share one key"
+			String consequence = VARIABLE.matcher(corrected).find() ? "so calls with different arguments share one key"
 					: corrected.contains("#{@") ? "and no bean is called" : "and no property is inserted";
 			this.reporter.refuse(Risk.CONSTANT_KEY, this.subject,
 					"the text of \"%s\" is taken literally, %s".formatted(text, consequence),
-					"Write \"%s\". %s".formatted(corrected, intention));
+					"Write \"%s\"%s".formatted(corrected, intention));
 		}
+	}
+
+	/**
+	 * Return an expression whose quotes end before each parameter.
+	 * @param used the expressions of the key; a parameter in them is not forgotten
+	 */
+	private String withQuoted(String expression, String used) {
+		return replace(QUOTED, expression, (literal) -> {
+			String quote = literal.group().substring(0, 1);
+			String joined = replace(VARIABLE, literal.group(), (match) -> {
+				String path = forgotten(match.group(1), used);
+				return (path != null) ? quote + " + #" + path + " + " + quote : null;
+			});
+			if (joined.equals(literal.group())) {
+				return null;
+			}
+			String trimmed = joined.replaceFirst(" \\+ " + quote + quote + "$", "");
+			return expression.startsWith(".", literal.end()) ? "(" + trimmed + ")" : trimmed;
+		});
+	}
+
+	/** Return a path as {@link #parameter} does, unless the key uses it already. */
+	private @Nullable String forgotten(String written, String used) {
+		String path = parameter(written);
+		return (path == null || Pattern.compile("#(?:" + Pattern.quote(path) + "|" + Pattern.quote(written) + ")\\b")
+			.matcher(used)
+			.find()) ? null : path;
 	}
 
 	/**
@@ -135,9 +171,8 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 		String beans = replace(BEAN, text, (match) -> this.placeholders.beanFactory().containsBean(match.group(2))
 				? "#{" + match.group(1) + "}" : null);
 		String marked = replace(MARKED, beans, (match) -> {
-			String path = parameter(firstGroup(match));
-			return (path == null || Pattern.compile("#" + Pattern.quote(path) + "\\b").matcher(used).find()) ? null
-					: "#{#" + path + "}";
+			String path = forgotten(firstGroup(match), used);
+			return (path != null) ? "#{#" + path + "}" : null;
 		});
 		int[] next = { 0 };
 		String numbered = replace(POSITIONAL, marked, (match) -> {
@@ -160,14 +195,15 @@ record ConstantKeyCheck(String subject, Method method, List<String> names, Place
 	}
 
 	/**
-	 * Return a text with references in place of names without delimiters. A word is often
-	 * a prefix that merely equals a parameter, as in {@code report:daily}, so it counts
-	 * only if it is the whole key, an id, or a property of the parameter.
+	 * Return a text with references in place of names without delimiters. A word often
+	 * merely equals a parameter, as in {@code inventory}, so it counts only if it is an
+	 * id, a property of the parameter, or the end of a key with {@code once}.
 	 */
 	private String withBare(String text, @Nullable Class<?> annotatedType) {
 		return replace(SEGMENT, text, (match) -> {
 			String path = match.group(1);
-			boolean meant = isReference(path) && (path.equals(text) || path.contains(".") || ID.matcher(path).matches())
+			boolean meant = isReference(path)
+					&& ((this.once && match.end() == text.length()) || path.contains(".") || ID.matcher(path).matches())
 					&& (annotatedType == null || isParameterOfAll(head(path), annotatedType));
 			return meant ? "#{#" + path + "}" : null;
 		});

@@ -14,7 +14,8 @@ import org.springframework.expression.spel.ast.StringLiteral;
 import org.springframework.expression.spel.ast.Ternary;
 
 /**
- * Reports calls in which a part of the key is empty, because they all share one key.
+ * Refuses calls in which a part of a key with {@code once} is empty. They all share one
+ * key, so the first one would count for the others.
  *
  * @param subject the method and its attribute
  * @param reporter receives the reports, which never contain a value
@@ -31,8 +32,8 @@ record EmptyParts(String subject, Reporter reporter) {
 			return part;
 		}
 		String text = part.toStringAST();
-		String problem = "%s is %s in a call, and all such calls share one key".formatted(text,
-				nullable ? "null or blank" : "blank");
+		String problem = "%s is %s in a call, so with 'once' the first such call would count for all of them"
+			.formatted(text, nullable ? "null or blank" : "blank");
 		String remedy = "Reject the value before the call. If it may be empty, write (%s ?: '')".formatted(text);
 		return new SpelNodeImpl(part.getStartPosition(), part.getEndPosition(), part) {
 

@@ -10,7 +10,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
-import org.lockspring.assumption.internal.DurationScale;
+import org.lockspring.assumption.internal.DurationUnits;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -38,13 +38,14 @@ public final class LockAttributes {
 	public LockKeyExpression key(String declared, MergedAnnotation<DistributedLock> declaration, Method declaring,
 			String subject) {
 		boolean election = leader(declaration.getMetaSource()) != null;
+		boolean once = !resolve(subject + " once", declaration.getString("once")).isBlank();
 		ConstantKeyCheck check = new ConstantKeyCheck(subject + " key", declaring,
-				election ? List.of() : ConstantKeyCheck.names(declaring), this.placeholders, this.reporter);
+				election ? List.of() : ConstantKeyCheck.names(declaring), once, this.placeholders, this.reporter);
 		check.checkPlaceholders(declared);
 		String text = resolve(subject + " key", declared);
 		LockKeyExpression key = LockDeclarations.isSubmissionGuard(declaration)
 				? LockKeyExpression.parseValue(text, subject, declaring, this.beanFactory)
-				: LockKeyExpression.parse(text, subject, declaring, this.reporter, this.beanFactory);
+				: LockKeyExpression.parse(text, subject, declaring, once ? this.reporter : null, this.beanFactory);
 		check.check(key, (declaration.getSource() instanceof Class<?> annotated) ? annotated : null);
 		if (election) {
 			return key.unquoted();
@@ -53,8 +54,8 @@ public final class LockAttributes {
 		return key;
 	}
 
-	public void checkNotEmpty(String subject, String text, String consequence) {
-		this.placeholders.checkNotEmpty(subject, text, consequence, this.reporter);
+	public void checkNotEmpty(String subject, String text, boolean error, String consequence) {
+		this.placeholders.checkNotEmpty(subject, text, error, consequence, this.reporter);
 	}
 
 	/** Return a request with the duration of an attribute, unless that is empty. */
@@ -64,17 +65,15 @@ public final class LockAttributes {
 		if (!StringUtils.hasText(text)) {
 			return request;
 		}
+		DurationUnits.check(subject, text, this.reporter);
 		try {
-			LockRequest changed = change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
-			DurationScale scale = subject.endsWith(" waitTime") ? DurationScale.WAIT : DurationScale.LEASE;
-			scale.check(subject, text, this.reporter);
-			return changed;
+			return change.apply(DurationFormatterUtils.detectAndParse(text, DurationFormat.Unit.MILLIS));
 		}
 		catch (IllegalArgumentException | ArithmeticException ex) {
 			throw new InvalidLockDefinitionException(subject,
 					"\"%s\" cannot be used: %s".formatted(text, ex.getMessage()),
-					"Write %s, for example \"30s\", \"PT30S\", \"${some.property:30s}\", or plain milliseconds"
-						.formatted(range) + Placeholders.hint(text),
+					"Write %s, for example \"30s\", \"PT30S\" or \"${some.property:30s}\"".formatted(range)
+							+ Placeholders.hint(text),
 					ex);
 		}
 	}

@@ -81,13 +81,14 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 
 	/**
 	 * Parse a key. The other parameters are those of the record.
-	 * @param reporter receives the calls in which a part of the key is empty
+	 * @param reporter receives the calls in which a part of the key is empty;
+	 * {@code null} if that is no mistake
 	 * @throws InvalidLockDefinitionException if the key would fail in every call
 	 */
-	public static LockKeyExpression parse(String text, String method, Method declaring, Reporter reporter,
+	public static LockKeyExpression parse(String text, String method, Method declaring, @Nullable Reporter reporter,
 			ConfigurableBeanFactory beans) {
-		return parse(text, method, declaring, beans,
-				(node) -> strict(node, node, new EmptyParts(method + " key", reporter)));
+		EmptyParts empty = (reporter != null) ? new EmptyParts(method + " key", reporter) : null;
+		return parse(text, method, declaring, beans, (node) -> strict(node, node, empty));
 	}
 
 	/** Parse an expression whose {@linkplain KeyValue value} may have empty parts. */
@@ -142,14 +143,14 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 	 * wherever the result can become a part of the key.
 	 * @param whole the concatenation that has the node as an operand, or else the node
 	 */
-	private static SpelNodeImpl strict(SpelNodeImpl node, SpelNode whole, EmptyParts empty) {
+	private static SpelNodeImpl strict(SpelNodeImpl node, SpelNode whole, @Nullable EmptyParts empty) {
 		int start = node.getStartPosition();
 		int end = node.getEndPosition();
 		SpelNodeImpl[] children = new SpelNodeImpl[node.getChildCount()];
 		boolean plus = node instanceof OpPlus && children.length == 2;
 		Arrays.setAll(children, (i) -> strict((SpelNodeImpl) node.getChild(i), plus ? whole : node.getChild(i), empty));
 		if (plus) {
-			Arrays.setAll(children, (i) -> new Operand(empty.watch(children[i], false),
+			Arrays.setAll(children, (i) -> new Operand((empty != null) ? empty.watch(children[i], false) : children[i],
 					() -> KeyLists.projection(whole, node.getChild(i))));
 			return new OpPlus(start, end, children);
 		}
@@ -172,7 +173,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 			return new Indexer(node.isNullSafe(), start, end, children[0]);
 		}
 		if (node instanceof MethodReference reference) {
-			if (JOINING.contains(reference.getName())) {
+			if (empty != null && JOINING.contains(reference.getName())) {
 				Arrays.setAll(children, (i) -> empty.watch(children[i], true));
 			}
 			return new MethodReference(node.isNullSafe(), reference.getName(), start, end, children);
@@ -195,7 +196,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 			return KeyLists.isList(value) ? keys(KeyLists.elements(value, this::source)) : List.of(key(value, "it"));
 		}
 		catch (InvalidLockDefinitionException ex) {
-			throw ex; // an empty part, with lock.on-mistake=fail
+			throw ex; // an empty part
 		}
 		catch (LockKeyException ex) {
 			throw failure("cannot be used: " + ex.getMessage(), ex.getCause());
@@ -206,6 +207,13 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 					: ex.getClass().getSimpleName();
 			throw failure("could not be evaluated: " + reason + KeyLists.hint(ex), ex);
 		}
+	}
+
+	/**
+	 * Return the expression without the checks of its values. It must not be a literal.
+	 */
+	public SpelNode syntax() {
+		return parser.parseRaw(source()).getAST();
 	}
 
 	/** Return the text in a form that can be a part of another expression. */

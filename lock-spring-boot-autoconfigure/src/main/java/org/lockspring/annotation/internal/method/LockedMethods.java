@@ -17,7 +17,6 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.SoleTransaction;
 
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
-import org.springframework.context.annotation.AdviceMode;
 import org.springframework.core.MethodClassKey;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ClassUtils;
@@ -37,12 +36,8 @@ public final class LockedMethods {
 
 	private final Reporter reporter;
 
-	private final AdviceMode mode;
-
-	public LockedMethods(ConfigurableBeanFactory beanFactory, AdviceMode mode, SubmissionGuard.Planner guards,
-			Reporter reporter) {
+	public LockedMethods(ConfigurableBeanFactory beanFactory, SubmissionGuard.Planner guards, Reporter reporter) {
 		this.reporter = reporter;
-		this.mode = mode;
 		this.beanFactory = beanFactory;
 		this.attributes = new LockAttributes(beanFactory, reporter);
 		this.guards = guards;
@@ -52,9 +47,8 @@ public final class LockedMethods {
 	 * Return a method with its locks.
 	 * @param method the called method, of a class or an interface
 	 * @param targetClass the class that it is called on
-	 * @throws InvalidLockDefinitionException if a lock cannot work, or if it has a
-	 * mistake and {@code lock.on-mistake} is {@code fail}; each time, because nothing is
-	 * cached
+	 * @throws InvalidLockDefinitionException if a lock cannot work, or has an error; each
+	 * time, because nothing is cached
 	 */
 	public LockedMethod get(Method method, Class<?> targetClass) {
 		MethodClassKey key = new MethodClassKey(method, targetClass);
@@ -87,13 +81,8 @@ public final class LockedMethods {
 			.filter((declaration) -> !LockDeclarations.isSubmissionGuard(declaration))
 			.collect(Collectors.partitioningBy(LockedMethods::isHeldBySender,
 					Collectors.mapping((declaration) -> prepare(declaration, specific, type), Collectors.toList())));
-		LockedMethod locked = LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
+		return LockedMethod.of(specific, type, locks.getOrDefault(false, List.of()),
 				locks.getOrDefault(true, List.of()), guard);
-		// A woven lock is inside of the cache's proxy
-		if (locked.isLocked() && this.mode == AdviceMode.PROXY) {
-			LockCacheCheck.check(this.beanFactory, locked, this.reporter);
-		}
-		return locked;
 	}
 
 	/** Check the keys again, now that the classes of their beans are known. */
@@ -153,12 +142,13 @@ public final class LockedMethods {
 	}
 
 	private void checkPlaceholders(DistributedLock annotation, String subject) {
-		this.attributes.checkNotEmpty(subject + " key", annotation.key(), "keys that should differ may be equal");
-		this.attributes.checkNotEmpty(subject + " ttl", annotation.ttl(), "lock.ttl applies");
-		this.attributes.checkNotEmpty(subject + " waitTime", annotation.waitTime(), "lock.wait-time applies");
-		this.attributes.checkNotEmpty(subject + " minHold", annotation.minHold(),
+		boolean once = !this.attributes.resolve(subject + " once", annotation.once()).isBlank();
+		this.attributes.checkNotEmpty(subject + " key", annotation.key(), once, "keys that should differ may be equal");
+		this.attributes.checkNotEmpty(subject + " ttl", annotation.ttl(), once, "lock.ttl applies");
+		this.attributes.checkNotEmpty(subject + " waitTime", annotation.waitTime(), once, "lock.wait-time applies");
+		this.attributes.checkNotEmpty(subject + " minHold", annotation.minHold(), true,
 				"the lock is released as soon as the method ends");
-		this.attributes.checkNotEmpty(subject + " once", annotation.once(),
+		this.attributes.checkNotEmpty(subject + " once", annotation.once(), true,
 				"the work is repeated whenever the lock is free");
 	}
 

@@ -6,6 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -63,16 +64,17 @@ record Placeholders(ConfigurableBeanFactory beanFactory) {
 
 	/**
 	 * Report each placeholder that is empty, unless its default says that it may be.
+	 * @param error whether work would be lost or repeated without the value
 	 * @param consequence a clause that says what happens without the value
 	 */
-	void checkNotEmpty(String subject, String text, String consequence, Reporter reporter) {
+	void checkNotEmpty(String subject, String text, boolean error, String consequence, Reporter reporter) {
 		for (String placeholder : in(text)) {
 			String value = value(placeholder);
 			if (value != null && value.isBlank() && !EMPTY_DEFAULT.matcher(placeholder).find()) {
-				reporter.refuse(Risk.EMPTY_PLACEHOLDER, subject,
+				reporter.report(new Report(Risk.EMPTY_PLACEHOLDER, error, subject,
 						"%s is empty, so %s".formatted(placeholder, consequence),
 						"Give the property a value. If it may be empty, write %s:}"
-							.formatted(placeholder.replaceFirst("(?s)(:.*|})$", "")));
+							.formatted(placeholder.replaceFirst("(?s)(:.*|})$", ""))));
 			}
 		}
 	}

@@ -65,11 +65,14 @@ public record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onB
 	}
 
 	/**
-	 * Return whether a holder of this lock can enter the other one without a request. The
-	 * keys are compared as they are declared.
+	 * Return whether a holder of this lock has all that the other one would give it, if
+	 * their keys are equal.
 	 */
-	boolean covers(PlannedLock other) {
-		return this.key.text().equals(other.key.text()) && this.request.mode().compareTo(other.request.mode()) >= 0;
+	public boolean covers(PlannedLock other) {
+		return this.request.mode().compareTo(other.request.mode()) >= 0
+				&& (!this.request.shared() || other.request.shared())
+				&& this.request.permits() <= other.request.permits() && (this.leader == null) == (other.leader == null)
+				&& (other.once == null || (this.once != null && this.once.text().equals(other.once.text())));
 	}
 
 }

@@ -24,6 +24,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.MutablePropertyValues;
 import org.springframework.beans.factory.BeanFactory;
@@ -66,6 +67,12 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 	@SuppressWarnings("NullAway.Init") // created with the bean factory
 	private LockInterceptor interceptor;
 
+	@SuppressWarnings("NullAway.Init")
+	private ProxiedClasses classes;
+
+	@SuppressWarnings("NullAway.Init")
+	private BeanFactory container;
+
 	private final Reporter reporter;
 
 	/**
@@ -88,6 +95,8 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		ConfigurableBeanFactory beans = (ConfigurableBeanFactory) beanFactory;
 		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans, this.reporter),
 				new ListenerCalls(this.reporter), this.reporter);
+		this.container = beanFactory;
+		this.classes = new ProxiedClasses(this.interceptor.methods(), this.reporter);
 		if (this.mode == AdviceMode.ASPECTJ) {
 			Weaving.connect(this.interceptor);
 			return;
@@ -167,6 +176,10 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 				&& proxy.indexOf(this.advisor) >= 0) {
 			AdviceChain.arrange(proxy, this.advisor, this.interceptor);
 		}
+		if (isLocked(processed)) {
+			this.classes.add(ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(processed)),
+					!AopUtils.isJdkDynamicProxy(processed), this.container.containsBean(beanName));
+		}
 		return processed;
 	}
 
@@ -191,6 +204,10 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 
 	AdviceMode mode() {
 		return this.mode;
+	}
+
+	ProxiedClasses classes() {
+		return this.classes;
 	}
 
 	LockInterceptor interceptor() {

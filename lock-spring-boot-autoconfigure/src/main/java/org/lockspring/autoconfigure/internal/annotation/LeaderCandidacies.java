@@ -37,8 +37,9 @@ public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boo
 	 * Decide for one election.
 	 * @param methods its {@code @LeaderOnly} methods
 	 * @param hasOtherWork whether a listener or other code may work for the leader
+	 * @param hasRivals whether other instances can take part
 	 */
-	Candidacy decide(String name, List<Method> methods, boolean hasOtherWork) {
+	Candidacy decide(String name, List<Method> methods, boolean hasOtherWork, boolean hasRivals) {
 		if (this.never || this.excluded.contains(name)) {
 			logger.info("This instance stays out of the election of '%s', as lock.leader.%s says".formatted(name,
 					this.excluded.contains(name) ? "excluded" : "participation"));
@@ -59,7 +60,9 @@ public record LeaderCandidacies(ConfigurableListableBeanFactory beanFactory, boo
 				.formatted(name, idle.stream().map(LeaderCandidacies::describe).toList()));
 			return Candidacy.DURING_CALLS;
 		}
-		idle.stream().filter((method) -> !isDisabled(method)).forEach((method) -> reportNeglected(name, method));
+		if (hasRivals) {
+			idle.stream().filter((method) -> !isDisabled(method)).forEach((method) -> reportNeglected(name, method));
+		}
 		return Candidacy.PERMANENT;
 	}
 

@@ -1,220 +1,151 @@
 package org.lockspring.autoconfigure.internal.annotation;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockMode;
+import org.lockspring.autoconfigure.internal.annotation.ClassCode.MethodCode;
+import org.lockspring.autoconfigure.internal.annotation.CodeFlow.Invocation;
+import org.lockspring.autoconfigure.internal.annotation.CodeValue.Instance;
+import org.lockspring.autoconfigure.internal.annotation.CodeValue.Lambda;
+import org.lockspring.autoconfigure.internal.annotation.CodeValue.Plain;
+import org.lockspring.autoconfigure.internal.annotation.CodeValue.Request;
 
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
-import org.springframework.util.ClassUtils;
 
 /**
- * The calls on {@code this} in one class file, including those in lambdas, and method
- * references. Methods are named as in the class file: {@code ship(J)V}.
- * <p>
- * The calls of a method count only if the method uses no other object of this class: no
- * parameter, field, or result has its type. The receiver is certainly {@code this} then.
- * A static method can receive {@code this} as its first argument, as the lambdas of
- * Kotlin do.
+ * Finds the calls on {@code this} that one call of a bean leads to: in its method, and in
+ * the helpers, lambdas and inner objects that it passes {@code this} to. A lambda or an
+ * object that is given to unknown code counts as called there.
  */
-public final class SelfCalls extends ClassVisitor {
+final class SelfCalls {
 
-	private static final Log logger = LogFactory.getLog(SelfCalls.class);
+	/** A recursive method may have other arguments at each level. */
+	private static final int MAX_VISITS = 64;
 
-	private final Class<?> type;
+	/** The methods of collections and streams that pass each element to a lambda. */
+	private static final Set<String> ITERATING = Set.of("forEach", "forEachOrdered", "map", "flatMap", "filter");
 
-	private final Set<String> overridden;
+	/** By name, because Reactor is optional. */
+	private static final Set<String> TEMPLATES = Set.of("org/lockspring/core/LockOperations",
+			"org/lockspring/core/LockTemplate", "org/lockspring/core/ReactiveLockTemplate");
 
-	private final Set<String> privateMethods = new HashSet<>();
+	private final BeanCode code;
 
-	private final Set<String> staticMethods = new HashSet<>();
+	private final Listener listener;
 
-	private final List<Call> calls = new ArrayList<>();
+	private final Map<MethodCode, Set<Visit>> visits = new HashMap<>();
 
-	private @Nullable String sourceFile;
+	private final Deque<Visit> pending = new ArrayDeque<>();
 
-	private SelfCalls(Class<?> type, Set<String> overridden) {
-		super(SpringAsmInfo.ASM_VERSION);
-		this.type = type;
-		this.overridden = overridden;
+	private SelfCalls(BeanCode code, Listener listener) {
+		this.code = code;
+		this.listener = listener;
 	}
 
 	/**
-	 * Read a class file. If there is none, or if it cannot be read, there are no calls.
-	 * @param overridden the methods of subclasses, which this method adds to. The methods
-	 * that they override do not run
+	 * Follow a call.
+	 * @param arguments begin with the receiver; missing ones are unknown
 	 */
-	static SelfCalls in(Class<?> type, Set<String> overridden) {
-		SelfCalls found = new SelfCalls(type, overridden);
-		try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
-			if (file != null) {
-				new ClassReader(file).accept(found, ClassReader.SKIP_FRAMES);
-			}
+	static void from(BeanCode code, MethodCode method, List<CodeValue> arguments, Listener listener) {
+		SelfCalls calls = new SelfCalls(code, listener);
+		calls.add(new Visit(method, arguments, List.of(), null));
+		while (!calls.pending.isEmpty()) {
+			calls.visit(calls.pending.remove());
 		}
-		catch (IOException | RuntimeException ex) {
-			logger.debug("The calls of " + type.getName() + " cannot be checked", ex);
+	}
+
+	private void add(Visit visit) {
+		Set<Visit> earlier = this.visits.computeIfAbsent(visit.method(), (method) -> new HashSet<>());
+		if (earlier.size() < MAX_VISITS && earlier.add(visit)) {
+			this.pending.add(visit);
 		}
-		return found;
+	}
+
+	private void visit(Visit visit) {
+		CodeFlow flow = this.code.flow(visit.method(), visit.arguments());
+		StackTraceElement place = visit.place();
+		List<Request> held = visit.held();
+		flow.invocations().forEach((call) -> call((place != null) ? call.at(place) : call, held));
+		flow.stores()
+			.stream()
+			.filter((store) -> !this.code.keeps(store))
+			.forEach((store) -> release(store.value(), Plain.UNKNOWN, held));
+		flow.released().forEach((value) -> release(value, Plain.UNKNOWN, held));
+	}
+
+	private void call(Invocation call, List<Request> held) {
+		List<CodeValue> arguments = call.arguments();
+		if (arguments.stream().noneMatch(CodeValue::reachesThis)) {
+			return;
+		}
+		if (call.receiver() instanceof Lambda lambda && lambda.name().equals(call.callee().name())) {
+			call(Invocation.of(lambda, arguments.subList(1, arguments.size())), held);
+			return;
+		}
+		MethodCode callee = this.code.resolve(call);
+		if (callee != null && (call.receiver() != Plain.THIS || this.listener.called(call, callee, held))
+				&& !callee.instructions.isEmpty()) {
+			add(new Visit(callee, arguments, held, isGenerated(callee) ? call.place() : null));
+			return;
+		}
+		CodeValue given = ITERATING.contains(call.callee().name()) ? call.receiver().text().element() : Plain.UNKNOWN;
+		List<Request> inside = Stream.concat(held.stream(), acquired(call)).distinct().toList();
+		arguments.stream().skip(call.isConstructor() ? 1 : 0).forEach((value) -> release(value, given, inside));
+	}
+
+	/** Return the lock under which a template runs the callback of a call. */
+	private static Stream<Request> acquired(Invocation call) {
+		if (!TEMPLATES.contains(call.callee().owner()) || call.arguments().size() < 3) {
+			return Stream.empty();
+		}
+		CodeValue lock = call.arguments().get(1);
+		return Stream.of((lock instanceof Request request) ? request : new Request(lock.text(), LockMode.EFFICIENCY));
+	}
+
+	/** Return whether a compiler has written a method, only to call another one. */
+	private static boolean isGenerated(MethodCode method) {
+		String name = method.member.name();
+		return method.hasAny(Opcodes.ACC_BRIDGE) || name.startsWith("access$") || name.endsWith("$default");
+	}
+
+	/** Assume that unknown code calls a value, with this first argument. */
+	private void release(CodeValue value, CodeValue argument, List<Request> held) {
+		if (value instanceof Lambda lambda) {
+			call(Invocation.of(lambda, List.of(argument)), held);
+		}
+		else if (value instanceof Instance object) {
+			this.code.callbacks(object)
+				.forEach((method) -> add(new Visit(method, List.of(object, argument), held, null)));
+		}
+	}
+
+	interface Listener {
+
+		/**
+		 * Receive a call on {@code this}.
+		 * @param target the method that it runs
+		 * @param held the locks of the templates around it
+		 * @return whether to look into that method too
+		 */
+		boolean called(Invocation call, MethodCode target, List<Request> held);
+
 	}
 
 	/**
-	 * Return the calls of methods that run on {@code this}. The compiler copies the code
-	 * of {@code finally}.
-	 */
-	List<Call> all() {
-		return this.calls.stream()
-			.flatMap(this::fromSource)
-			.distinct()
-			.filter((call) -> receivesThis(call.caller, new HashSet<>()))
-			.toList();
-	}
-
-	/**
-	 * Return a call as the source contains it. With default arguments, Kotlin calls a
-	 * generated method, which calls the method itself.
-	 */
-	private Stream<Call> fromSource(Call call) {
-		return !call.caller.contains("$default(") ? Stream.of(call)
-				: callsOf(call.caller).stream().map((outer) -> new Call(outer.caller, call.callee, outer.place));
-	}
-
-	private boolean receivesThis(String method, Set<String> seen) {
-		return !this.staticMethods.contains(method)
-				|| (seen.add(method) && callsOf(method).stream().anyMatch((call) -> receivesThis(call.caller, seen)));
-	}
-
-	List<Call> callsOf(String method) {
-		return this.calls.stream().filter((call) -> call.callee.equals(method)).toList();
-	}
-
-	boolean isPrivate(String method) {
-		return this.privateMethods.contains(method);
-	}
-
-	@Override
-	public void visitSource(@Nullable String source, @Nullable String debug) {
-		this.sourceFile = source;
-	}
-
-	@Override
-	public @Nullable MethodVisitor visitMethod(int access, String name, String descriptor, @Nullable String signature,
-			String @Nullable [] exceptions) {
-		String method = name + descriptor;
-		if ((access & Opcodes.ACC_PRIVATE) != 0) {
-			this.privateMethods.add(method);
-		}
-		else if (!this.overridden.add(method)) {
-			return null;
-		}
-		boolean isStatic = (access & Opcodes.ACC_STATIC) != 0;
-		if (isStatic) {
-			this.staticMethods.add(method);
-		}
-		return ((access & Opcodes.ACC_BRIDGE) != 0) ? null : new Instructions(name, descriptor, isStatic);
-	}
-
-	/**
-	 * A call on {@code this}.
+	 * A method with its arguments.
 	 *
-	 * @param caller the method that contains the call
-	 * @param callee the called method
-	 * @param place the line of the call, as in a stack trace
+	 * @param place the line of the source that a generated method stands for
 	 */
-	record Call(String caller, String callee, StackTraceElement place) {
-
-	}
-
-	private final class Instructions extends MethodVisitor {
-
-		private final String owner = Type.getInternalName(SelfCalls.this.type);
-
-		private final String descriptorOfThis = Type.getDescriptor(SelfCalls.this.type);
-
-		private final String name;
-
-		private final String method;
-
-		private final List<Call> found = new ArrayList<>();
-
-		private boolean usesOtherObjects;
-
-		private int line = -1;
-
-		Instructions(String name, String descriptor, boolean isStatic) {
-			super(SpringAsmInfo.ASM_VERSION);
-			this.name = name;
-			this.method = name + descriptor;
-			int others = (isStatic && takesThis(descriptor)) ? 1 + this.descriptorOfThis.length() : 0;
-			uses(descriptor.substring(others, descriptor.indexOf(')')));
-		}
-
-		private boolean takesThis(String descriptor) {
-			return descriptor.startsWith("(" + this.descriptorOfThis);
-		}
-
-		private void uses(String descriptor) {
-			this.usesOtherObjects |= descriptor.contains(this.descriptorOfThis);
-		}
-
-		@Override
-		public void visitLineNumber(int line, Label start) {
-			this.line = line;
-		}
-
-		@Override
-		public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-			uses(descriptor);
-		}
-
-		@Override
-		public void visitTypeInsn(int opcode, String type) {
-			this.usesOtherObjects |= type.equals(this.owner);
-		}
-
-		@Override
-		public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-			uses(descriptor.substring(descriptor.indexOf(')')));
-			if (owner.equals(this.owner) && (opcode != Opcodes.INVOKESTATIC || takesThis(descriptor))) {
-				call(name + descriptor);
-			}
-		}
-
-		/** A lambda and a method reference take {@code this} when they are created. */
-		@Override
-		public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-			for (Object argument : arguments) {
-				if (takesThis(descriptor) && argument instanceof Handle referenced
-						&& referenced.getOwner().equals(this.owner)) {
-					call(referenced.getName() + referenced.getDesc());
-				}
-			}
-		}
-
-		private void call(String callee) {
-			this.found.add(new Call(this.method, callee, new StackTraceElement(SelfCalls.this.type.getName(), this.name,
-					SelfCalls.this.sourceFile, this.line)));
-		}
-
-		@Override
-		public void visitEnd() {
-			if (!this.usesOtherObjects) {
-				SelfCalls.this.calls.addAll(this.found);
-			}
-		}
+	private record Visit(MethodCode method, List<CodeValue> arguments, List<Request> held,
+			@Nullable StackTraceElement place) {
 
 	}
 

@@ -1,17 +1,17 @@
 package org.lockspring.autoconfigure.internal.check;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -23,7 +23,9 @@ import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.internal.check.TraceSource.Search;
 import org.lockspring.autoconfigure.internal.check.TraceSource.Trace;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
+import org.lockspring.core.internal.hook.NamedLockListener;
 import org.lockspring.internal.Timeouts;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
@@ -34,116 +36,162 @@ import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
- * Reports locks that have moved to another store because the class path has changed. No
+ * Refuses locks that have moved to another store because the class path has changed. No
  * property names their backend, and a store of the application has traces of a different
- * one.
- *
- * @param unnamed the modes whose backend is not named, each with its property
- * @param running the search that continues in the background, if there is one
+ * one. The start waits briefly for the search, and the first lock for the rest.
  */
-public record BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, String> unnamed, String namespace,
-		List<TraceSource> sources, Reporter reporter, AtomicReference<CompletableFuture<?>> running)
-		implements
-			SmartInitializingSingleton,
-			DisposableBean,
-			AopInfrastructureBean {
+public final class BackendMoveCheck implements LeaseParticipant, NamedLockListener, SmartInitializingSingleton,
+		DisposableBean, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(BackendMoveCheck.class);
 
 	/** All that a store that is down can add to the startup time. */
 	private static final Duration CONNECTION_WAIT = Duration.ofSeconds(1);
 
+	private final ListableBeanFactory beanFactory;
+
+	private final Map<LockMode, String> unnamed;
+
+	private final String namespace;
+
+	private final List<TraceSource> sources;
+
+	private final Reporter reporter;
+
+	private final AtomicReference<@Nullable TraceSearch> latest = new AtomicReference<>();
+
+	private volatile boolean awaited;
+
+	private volatile @Nullable Report moved;
+
+	/**
+	 * Create the check.
+	 * @param unnamed the modes whose backend is not named, each with its property
+	 */
+	public BackendMoveCheck(ListableBeanFactory beanFactory, Map<LockMode, String> unnamed, String namespace,
+			List<TraceSource> sources, Reporter reporter) {
+		this.beanFactory = beanFactory;
+		this.unnamed = unnamed;
+		this.namespace = namespace;
+		this.sources = sources;
+		this.reporter = reporter;
+	}
+
 	@Override
 	public void afterSingletonsInstantiated() {
-		Map<LockMode, String> chosen = new EnumMap<>(LockMode.class);
-		Set<String> used = new HashSet<>();
-		try {
-			if (this.beanFactory.containsBean("distributedLockBackends")) {
-				LockBackends backends = this.beanFactory.getBean(LockBackends.class);
-				for (LockMode mode : LockMode.values()) {
-					Optional.ofNullable(backends.get(mode)).ifPresent((backend) -> {
-						used.add(backend.name());
-						if (this.unnamed.containsKey(mode) && isAutoConfigured(backend)) {
-							chosen.put(mode, backend.name());
-						}
-					});
-				}
+		TraceSearch search = search();
+		if (this.reporter.isFailing() && search.awaitConnections(CONNECTION_WAIT)) {
+			search.awaitResponses();
+		}
+		refuseIfMoved();
+	}
+
+	@Override
+	public void acquiring(LockRequest request) {
+		admit();
+	}
+
+	@Override
+	public void holding(String key, String name) {
+		admit();
+	}
+
+	/** A store that stays silent delays only the first callers. */
+	private void admit() {
+		if (!this.awaited) {
+			if (this.reporter.isFailing()) {
+				search().awaitEnd();
 			}
+			this.awaited = true;
 		}
-		catch (BeansException ex) {
-			logger.debug("The check for a changed lock backend is skipped, because "
-					+ "a lazy backend bean cannot be created", ex);
-			return;
-		}
-		if (!chosen.isEmpty()) {
-			// All findings have the same remedy
-			AtomicBoolean first = new AtomicBoolean(true);
-			this.sources.forEach((source) -> run(searches(source, chosen, used), (trace, fail) -> {
-				if (first.getAndSet(false)) {
-					this.reporter.report(describe(trace, chosen), fail);
-				}
-			}));
+		refuseIfMoved();
+	}
+
+	private void refuseIfMoved() {
+		Report report = this.moved;
+		if (report != null && this.reporter.isFailing()) {
+			this.reporter.report(report);
 		}
 	}
 
 	/** A pool that is closed while the search starts it would keep its connections. */
 	@Override
 	public void destroy() {
-		CompletableFuture<?> search = this.running.get();
-		if (search != null) {
-			Timeouts.await(search, CONNECTION_WAIT);
+		Timeouts.await(running(), CONNECTION_WAIT);
+	}
+
+	/** Return the end of the search, if one has begun. */
+	public CompletableFuture<?> running() {
+		TraceSearch search = this.latest.get();
+		return (search != null) ? search.end() : CompletableFuture.completedFuture(true);
+	}
+
+	/** Return the search, and begin it again if a store could not be asked. */
+	private TraceSearch search() {
+		TraceSearch known = this.latest.get();
+		if (known != null && !known.hasFailed()) {
+			return known;
+		}
+		TraceSearch search = prepare();
+		if (this.latest.compareAndSet(known, search)) {
+			search.start();
+		}
+		return Objects.requireNonNull(this.latest.get());
+	}
+
+	private TraceSearch prepare() {
+		Map<LockMode, String> chosen = new EnumMap<>(LockMode.class);
+		Set<String> used = new HashSet<>();
+		List<List<Search>> stores = new ArrayList<>();
+		boolean complete = attempt(() -> findBackends(chosen, used));
+		if (!chosen.isEmpty()) {
+			for (TraceSource source : this.sources) {
+				complete &= attempt(() -> stores.add(source.searches(this.namespace, chosen, used)));
+			}
+		}
+		return new TraceSearch(stores, complete, (trace) -> found(describe(trace, chosen)));
+	}
+
+	private static boolean attempt(Runnable lookup) {
+		try {
+			lookup.run();
+			return true;
+		}
+		catch (BeansException ex) {
+			logger.debug("The check for a changed lock backend lacks a bean that cannot be created now", ex);
+			return false;
+		}
+	}
+
+	private void findBackends(Map<LockMode, String> chosen, Set<String> used) {
+		if (this.beanFactory.containsBean("distributedLockBackends")) {
+			LockBackends backends = this.beanFactory.getBean(LockBackends.class);
+			for (LockMode mode : LockMode.values()) {
+				Optional.ofNullable(backends.get(mode)).ifPresent((backend) -> {
+					used.add(backend.name());
+					if (this.unnamed.containsKey(mode) && isAutoConfigured(backend)) {
+						chosen.put(mode, backend.name());
+					}
+				});
+			}
+		}
+	}
+
+	/** All findings have the same remedy, so the first one stands. */
+	private synchronized void found(Report report) {
+		if (this.moved == null) {
+			this.moved = report;
+			if (!this.reporter.isFailing()) {
+				this.reporter.report(report);
+			}
 		}
 	}
 
 	private boolean isAutoConfigured(LockBackend backend) {
 		return Arrays.stream(this.beanFactory.getBeanNamesForType(LockBackend.class, false, false))
 			.anyMatch((name) -> name.startsWith("distributedLock") && this.beanFactory.getBean(name).equals(backend));
-	}
-
-	private List<Search> searches(TraceSource source, Map<LockMode, String> chosen, Set<String> used) {
-		try {
-			return source.searches(this.namespace, chosen, used);
-		}
-		catch (BeansException ex) {
-			logger.debug("The check for a changed lock backend skips a store whose "
-					+ "lazy connection bean cannot be created", ex);
-			return List.of();
-		}
-	}
-
-	/**
-	 * Search on another thread, because a driver may wait for minutes to connect.
-	 * @param finding receives a trace, and whether it stops the application
-	 */
-	private void run(List<Search> searches, BiConsumer<Trace, Boolean> finding) {
-		if (searches.isEmpty()) {
-			return;
-		}
-		CompletableFuture<Boolean> connected = new CompletableFuture<>();
-		SimpleAsyncTaskExecutor executor = new SimpleAsyncTaskExecutor("lock-backend-check-");
-		executor.setDaemon(true);
-		CompletableFuture<Optional<Trace>> found = CompletableFuture
-			.supplyAsync(() -> searches.stream()
-				.flatMap((search) -> search.question().apply(() -> connected.complete(true)).stream())
-				.findFirst(), executor)
-			.exceptionally((ex) -> {
-				logger.debug("The check for a changed lock backend cannot search a store for earlier locks", ex);
-				return Optional.empty();
-			});
-		// The start does not wait for a warning
-		if (this.reporter.isFailing() && Timeouts.await(CompletableFuture.anyOf(connected, found), CONNECTION_WAIT)
-				&& Timeouts.await(found, searches.get(0).timeout())) {
-			found.join().ifPresent((trace) -> finding.accept(trace, true));
-		}
-		else {
-			CompletableFuture<?> late = found
-				.thenAccept((result) -> result.ifPresent((trace) -> finding.accept(trace, false)));
-			CompletableFuture<?> earlier = this.running.get();
-			this.running.set((earlier != null) ? CompletableFuture.allOf(earlier, late) : late);
-		}
 	}
 
 	private Report describe(Trace trace, Map<LockMode, String> chosen) {

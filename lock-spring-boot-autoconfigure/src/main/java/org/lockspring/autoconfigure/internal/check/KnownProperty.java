@@ -21,9 +21,8 @@ import org.springframework.util.ClassUtils;
  * auto-configuration is active.
  *
  * @param type the name of its type, with type arguments
- * @param defaultValue its default if that is a text, and otherwise empty
  */
-record KnownProperty(ConfigurationPropertyName name, String type, String defaultValue) {
+record KnownProperty(ConfigurationPropertyName name, String type) {
 
 	private static final Pattern ENTRY_START = Pattern.compile("(?=\"name\":)");
 
@@ -58,7 +57,7 @@ record KnownProperty(ConfigurationPropertyName name, String type, String default
 		return ENTRY_START.splitAsStream(metadata.substring(start, end))
 			.filter((entry) -> field(entry, "name").startsWith("lock.") && !entry.contains("\"deprecation\":"))
 			.map((entry) -> new KnownProperty(ConfigurationPropertyName.adapt(field(entry, "name"), '.'),
-					field(entry, "type"), field(entry, "defaultValue")))
+					field(entry, "type")))
 			.toList();
 	}
 

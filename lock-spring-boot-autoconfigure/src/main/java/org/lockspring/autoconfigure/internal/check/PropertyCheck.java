@@ -22,13 +22,15 @@ public record PropertyCheck(ConfigurableEnvironment environment, ConfigurableLis
 	@Override
 	public void afterSingletonsInstantiated() {
 		List<KnownProperty> known = KnownProperty.all();
-		new PropertyNameCheck(known, this.environment, this.beanFactory).check(this.reporter);
+		if (!known.isEmpty()) {
+			new PropertyNameCheck(known, this.environment, this.beanFactory).check(this.reporter);
+		}
 		PropertyValueCheck values = new PropertyValueCheck(Binder.get(this.environment), this.reporter);
 		values.checkDurations(known);
 		// A developer's machine lacks the variables of a deployment, and has no store
 		if (this.enabled) {
 			values.checkTexts(known);
-			values.checkApplicationName(this.namespace);
+			values.checkNamespace(this.namespace);
 		}
 	}
 

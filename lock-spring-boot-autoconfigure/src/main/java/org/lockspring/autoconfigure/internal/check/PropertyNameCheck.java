@@ -2,10 +2,12 @@ package org.lockspring.autoconfigure.internal.check;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -16,12 +18,20 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.boot.env.OriginTrackedMapPropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Reports names that nothing reads, and that resemble one of our properties. */
+/**
+ * Refuses names that nothing reads: those below {@code lock} in a configuration file, and
+ * elsewhere those that resemble one of our properties.
+ */
 final class PropertyNameCheck {
+
+	private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("lock");
+
+	private static final ConfigurationPropertyName INTENDED = PREFIX.append("intended");
 
 	private final List<KnownProperty> known;
 
@@ -36,11 +46,11 @@ final class PropertyNameCheck {
 			ConfigurableListableBeanFactory beanFactory) {
 		// The metadata has one map for all ids, which would accept a misspelled one
 		this.known = Stream
-			.concat(known.stream().filter((each) -> !each.name().toString().equals("lock.intended")),
+			.concat(known.stream().filter((each) -> !each.name().equals(INTENDED)),
 					List.of(Risk.values())
 						.stream()
 						.map((risk) -> new KnownProperty(ConfigurationPropertyName.of(risk.property()),
-								"java.util.List<java.lang.String>", "")))
+								"java.util.List<java.lang.String>")))
 			.toList();
 		this.environment = environment;
 
@@ -68,7 +78,7 @@ final class PropertyNameCheck {
 		}
 		ConfigurationProperty property = source.getConfigurationProperty(name);
 		List<KnownProperty> meant = (property != null) ? this.corrections.of(words, property.getValue()) : List.of();
-		if (meant.isEmpty()) {
+		if (meant.isEmpty() && (property == null || !isOurs(source, property))) {
 			return;
 		}
 		boolean variable = isEnvironment(source);
@@ -78,11 +88,31 @@ final class PropertyNameCheck {
 					"Write one value, with commas between the addresses of servers");
 		}
 		else if (!this.used.get().contains(words, variable)) {
-			reporter.refuse(Risk.UNKNOWN_PROPERTY, subject, "there is no such property, so the locks ignore it",
-					"Write " + meant.stream()
-						.map((each) -> spell(each.name(), variable))
-						.collect(Collectors.joining(" or ")));
+			// A declaration without effect hides nothing
+			reporter.report(new Report(Risk.UNKNOWN_PROPERTY, !INTENDED.isAncestorOf(name), subject,
+					"there is no such property, so the locks ignore it",
+					meant.isEmpty() ? removal(Objects.requireNonNull(property).getValue())
+							: "Write " + spell(meant.stream(), variable)));
 		}
+	}
+
+	/**
+	 * Other programs own the environment too. YAML has an empty value for an empty group.
+	 */
+	private static boolean isOurs(ConfigurationPropertySource source, ConfigurationProperty property) {
+		return source.getUnderlyingSource() instanceof OriginTrackedMapPropertySource
+				&& PREFIX.isAncestorOf(property.getName()) && !property.getValue().toString().isEmpty();
+	}
+
+	/** A value such as 'jdbc' tells which properties were meant. */
+	private String removal(Object value) {
+		String fitting = value.toString().contains("${") ? ""
+				: spell(this.known.stream().filter((each) -> each.isEnum() && each.accepts(value)), false);
+		return fitting.isEmpty() ? "Remove it, or correct its name" : "Remove it, or write " + fitting;
+	}
+
+	private static String spell(Stream<KnownProperty> properties, boolean variable) {
+		return properties.map((each) -> spell(each.name(), variable)).collect(Collectors.joining(" or "));
 	}
 
 	/** Return whether the binder takes the value of a property from a name. */

@@ -3,11 +3,13 @@ package org.lockspring.autoconfigure.internal.check;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 import org.lockspring.LockRequest;
-import org.lockspring.assumption.internal.DurationScale;
+import org.lockspring.assumption.internal.DurationUnits;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -20,15 +22,20 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 
 	private static final String NAMESPACE = "lock.namespace";
 
+	private static final String APPLICATION = "spring.application.name";
+
 	/** As Spring, Kubernetes, a shell and Maven write them. */
 	private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{[^}]*}?|\\$\\(\\w+\\)|^\\$[A-Z_]+$|^@[\\w.-]+@$");
 
-	private static final Pattern PADDED = Pattern.compile("[\\s\"'].*|.*[\\s\"']",
-			Pattern.DOTALL | Pattern.UNICODE_CHARACTER_CLASS);
+	/** A build replaces these, but an IDE may run without that step. */
+	private static final Pattern BUILD_PLACEHOLDER = Pattern.compile("@[\\w.-]+@");
+
+	/** Neither is a namespace that somebody has chosen. */
+	private static final Set<String> LABELS = Set.of(APPLICATION, "lock.instance-name");
 
 	/** The fallback for an empty value, where that decides who excludes whom. */
-	private static final Map<String, String> FALLBACKS = Map.of(NAMESPACE, "the application's name is the namespace",
-			"lock.efficiency.backend", "the locks are in whichever store is available", "lock.correctness.backend",
+	private static final Map<String, String> FALLBACKS = Map.of("lock.efficiency.backend",
+			"the locks are in whichever store is available", "lock.correctness.backend",
 			"the locks are in whichever store is available", "lock.tables.schema",
 			"the tables are those in the connection's schema", "lock.fencing.jdbc.data-source",
 			"the primary DataSource is the guarded one");
@@ -40,10 +47,13 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 	}
 
 	private void checkUnit(KnownProperty property, String value) {
-		String usual = property.defaultValue();
-		DurationScale scale = usual.endsWith("ms") ? DurationScale.MILLISECONDS : usual.endsWith("d")
-				? DurationScale.DAYS : usual.matches("\\ds") ? DurationScale.WAIT : DurationScale.SECONDS;
-		scale.check(property.name().toString(), value, this.reporter);
+		String name = property.name().toString();
+		if (name.endsWith("retention")) {
+			DurationUnits.checkLong(name, value, this.reporter);
+		}
+		else {
+			DurationUnits.check(name, value, this.reporter);
+		}
 	}
 
 	/** Check the texts that decide where the locks are. */
@@ -60,22 +70,29 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 			}
 		}
 		FALLBACKS.forEach(this::checkNotEmpty);
-		text(NAMESPACE).ifPresent((value) -> checkPadding(NAMESPACE, value));
 	}
 
-	/** Check the application's name if it has become the namespace. */
-	void checkApplicationName(String namespace) {
-		String name = "spring.application.name";
-		if (text(NAMESPACE).filter(StringUtils::hasText).isEmpty()) {
-			if (namespace.equals("application")) {
-				checkNotEmpty(name,
-						"the locks have the namespace 'application', like those of every unnamed application");
-			}
-			text(name).filter(namespace::equals).ifPresent((value) -> {
-				checkPlaceholder(name, value);
-				checkPadding(name, value);
-			});
+	/**
+	 * Check the property that has supplied the namespace. Other tools read the
+	 * application's name too, so its flaws are only warnings.
+	 */
+	void checkNamespace(String namespace) {
+		Optional<String> explicit = text(NAMESPACE);
+		if (explicit.filter(String::isBlank).isPresent()) {
+			this.reporter.report(NamespaceFlaws.empty(namespace));
 		}
+		if (explicit.filter(StringUtils::hasText).isPresent()) {
+			NamespaceFlaws.of(NAMESPACE, explicit.get(), true).ifPresent(this.reporter::report);
+			return;
+		}
+		if (namespace.equals("application")) {
+			checkNotEmpty(APPLICATION,
+					"the locks have the namespace 'application', like those of every unnamed application");
+		}
+		text(APPLICATION).filter(namespace::equals).ifPresent((value) -> {
+			checkPlaceholder(APPLICATION, value);
+			NamespaceFlaws.of(APPLICATION, value, false).ifPresent(this.reporter::report);
+		});
 	}
 
 	private void checkPlaceholder(String name, String value) {
@@ -83,31 +100,20 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 			.results()
 			.map(MatchResult::group)
 			.findFirst()
-			.ifPresent((placeholder) -> report(name,
+			.ifPresent((placeholder) -> this.reporter.report(new Report(Risk.SUSPECT_VALUE,
+					!LABELS.contains(name) && !BUILD_PLACEHOLDER.matcher(placeholder).matches(), name,
 					"the placeholder %s is not resolved, so it is taken literally, unlike on an instance that resolves it"
 						.formatted(LockRequest.describe(placeholder)),
-					"Define the variable, or write the value itself"));
+					"Define the variable, or write the value itself")));
 	}
 
+	/** A warning, because an empty value is a common way to ask for the default. */
 	private void checkNotEmpty(String name, String fallback) {
 		if (text(name).filter(String::isBlank).isPresent()) {
-			report(name, "it is empty, so " + fallback + ", unlike on an instance that has a value",
+			this.reporter.warn(Risk.SUSPECT_VALUE, name,
+					"it is empty, so " + fallback + ", unlike on an instance that has a value",
 					"Give it a value, or remove it");
 		}
-	}
-
-	private void checkPadding(String name, String value) {
-		if (!value.isBlank() && PADDED.matcher(value).matches()) {
-			report(name,
-					"the blanks or quotes around %s are part of the namespace, so instances without them have other locks"
-						.formatted(LockRequest.describe(value)),
-					"Write %s, and do not run old and new instances together"
-						.formatted(value.replaceAll("(?U)^[\\s\"']+|[\\s\"']+$", "")));
-		}
-	}
-
-	private void report(String name, String problem, String remedy) {
-		this.reporter.refuse(Risk.SUSPECT_VALUE, name, problem, remedy);
 	}
 
 	private Optional<String> text(String name) {

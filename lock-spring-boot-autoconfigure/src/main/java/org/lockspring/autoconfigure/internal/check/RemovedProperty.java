@@ -39,8 +39,9 @@ record RemovedProperty(String name, String advice, @Nullable String replacement)
 
 	private static Stream<RemovedProperty> others() {
 		return Stream.of(
-				of("lock.annotation.self-invocation", "In place of 'ignore', set lock.intended.call-on-this=*. "
-						+ "In place of 'fail', set lock.on-mistake=fail, which applies to all mistakes. A warning is the default"),
+				of("lock.annotation.self-invocation",
+						"In place of 'ignore', set lock.intended.call-on-this=*. "
+								+ "Such a call is now an error by default"),
 				of("lock.duplicates.compare-arguments",
 						"Remove it: the arguments of a small request are always compared. "
 								+ "To choose what is compared, set the attribute 'key' of @RejectDuplicates"),

@@ -29,7 +29,7 @@ public interface TraceSource extends AopInfrastructureBean {
 	/**
 	 * A question to a store.
 	 *
-	 * @param timeout how long the start waits for the response
+	 * @param timeout how long to wait for the connection, and for the response
 	 * @param question blocks, and runs its argument once it has a connection
 	 */
 	record Search(Duration timeout, Function<Runnable, Optional<Trace>> question) {

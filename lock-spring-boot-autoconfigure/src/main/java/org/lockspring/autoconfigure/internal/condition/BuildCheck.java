@@ -5,6 +5,7 @@ import java.util.List;
 
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
@@ -81,16 +82,13 @@ final class BuildCheck implements BeanFactoryInitializer<ListableBeanFactory>, A
 					+ "instances can run the same code at the same time";
 			String remedy = "Build the application again without lock.enabled=false. For local development, "
 					+ "run it with lock.enabled=false";
-			if (Boolean.parseBoolean(now)) {
-				throw new InvalidLockDefinitionException(ENABLED, problem, remedy);
-			}
-			reporter.warn(Risk.CHANGED_AFTER_BUILD, ENABLED, problem, remedy);
+			throw new InvalidLockDefinitionException(ENABLED, problem, remedy);
 		}
-		else {
-			reporter.warn(Risk.CHANGED_AFTER_BUILD, built.property(),
-					difference + ". The build has fixed the beans that depend on it, so they ignore the change",
-					"Build the application again, and let the ahead-of-time processing see this setting too");
-		}
+		// The application then has more protection than it asks for
+		boolean turnedOff = built.input().isSwitch() && !built.input().isOn(now);
+		reporter.report(new Report(Risk.CHANGED_AFTER_BUILD, !turnedOff, built.property(),
+				difference + ". The build has fixed the beans that depend on it, so they ignore the change",
+				"Build the application again, and let the ahead-of-time processing see this setting too"));
 	}
 
 	/** The value that a condition has read during the build. */

@@ -40,6 +40,10 @@ public enum ConditionInput {
 		return (value != null) ? value : NOT_SET;
 	}
 
+	boolean isSwitch() {
+		return this == ON_BY_DEFAULT || this == OFF_BY_DEFAULT;
+	}
+
 	/** Return whether a switch is on, given what {@link #read} has returned. */
 	boolean isOn(String value) {
 		return value.equals(NOT_SET) ? this == ON_BY_DEFAULT : Boolean.parseBoolean(value);

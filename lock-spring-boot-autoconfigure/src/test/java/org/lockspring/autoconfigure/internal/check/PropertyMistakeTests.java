@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure.internal.check;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -11,12 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.ReportedMistakes;
+import org.lockspring.core.LockSettings;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LockMistakes;
 
@@ -29,6 +30,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.env.PropertiesPropertySourceLoader;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
@@ -55,13 +57,28 @@ class PropertyMistakeTests {
 				LocalLockAutoConfiguration.class))
 		.withBean(MemoryLockBackend.class);
 
-	private List<String> reports(PropertySource<?> source) {
-		List<String> reports = new ArrayList<>();
-		this.runner.withInitializer((context) -> {
+	private ApplicationContextRunner with(PropertySource<?> source) {
+		return this.runner.withInitializer((context) -> {
 			context.getEnvironment().getPropertySources().addFirst(source);
 			ConfigurationPropertySources.attach(context.getEnvironment());
-		}).run((context) -> reports.addAll(ReportedMistakes.of(context)));
+		});
+	}
+
+	/** Return all errors. With the default settings, the first one stops the start. */
+	private List<String> reports(PropertySource<?> source) {
+		List<String> reports = new ArrayList<>();
+		with(source).withPropertyValues("lock.on-mistake=warn")
+			.run((context) -> reports.addAll(ReportedMistakes.of(context)));
+		if (!reports.isEmpty()) {
+			with(source).run((context) -> assertThat(context).getFailure().hasMessageContaining(reports.get(0)));
+		}
 		return reports;
+	}
+
+	private static PropertySource<?> file(String... lines) throws IOException {
+		return new PropertiesPropertySourceLoader()
+			.load("file", new ByteArrayResource(String.join("\n", lines).getBytes(UTF_8)))
+			.get(0);
 	}
 
 	private List<String> reports(String... lines) {
@@ -149,6 +166,55 @@ class PropertyMistakeTests {
 	}
 
 	@Test
+	void nameInAFileThatNobodyReadsIsRefused() throws IOException {
+		assertThat(reports(file("lock.store=jdbc"))).singleElement()
+			.asString()
+			.contains("lock.store: there is no such", "write lock.correctness.backend or lock.efficiency.backend");
+		assertThat(reports(file("lock.report.colour=red"))).singleElement().asString().contains("Remove it");
+		assertThat(reports(file("lock.report.colour=red", "app.colour=${lock.report.colour}", "lock.jobs=",
+				"lock.intended.former-id=*", "locker.size=3", "app.lock.store=jdbc")))
+			.isEmpty();
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+			`orders `           | blanks or quotes | orders
+			"orders"            | blanks or quotes | orders
+			or\\u200bders       | blanks or quotes | orders
+			`orders # the shop` | a comment        | orders
+			b\u00fccher         | garbled accents  | b\\u00fccher
+			""")
+	void flawedNamespaceIsRefusedAndEitherRemedyStarts(String typed, String flaw, String meant) throws IOException {
+		String line = "lock.namespace=" + typed;
+		String declaration = "lock.intended.suspect-value=lock.namespace";
+
+		assertThat(reports(file(line))).singleElement()
+			.asString()
+			.contains(flaw, "Write lock.namespace=" + meant + ". ", "all instances stopped",
+					"forgets the finished runs")
+			.endsWith(declaration);
+		with(file("lock.namespace=" + meant)).run((context) -> assertThat(context).hasNotFailed());
+		with(file(line, declaration)).run((context) -> assertThat(context.getBean(LockSettings.class).namespace())
+			.isEqualTo(file(line).getProperty("lock.namespace")));
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+			spring.application.name=@project.name@ | spring.application.name: the placeholder '@project.name@'
+			lock.namespace=@project.name@          | lock.namespace: the placeholder '@project.name@'
+			lock.instance-name=${UNDEFINED_HOST}   | '${UNDEFINED_HOST}' is not resolved
+			spring.application.name=               | the namespace 'application'
+			spring.application.name="orders"       | blanks or quotes
+			lock.correctness.backend=              | whichever store is available
+			lock.tables.schema=                    | the connection's schema
+			lock.fencing.jdbc.data-source=         | the primary DataSource
+			""")
+	void valueThatMayBeRightStartsWithAWarning(String line, String text) {
+		with(source(line)).run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
+			.satisfies((warning) -> assertThat(warning.statement()).contains(text)));
+	}
+
+	@Test
 	void commandLineIsChecked() {
 		assertThat(reports(new SimpleCommandLinePropertySource("--lock.eficiency.backend=redis"))).singleElement()
 			.asString()
@@ -200,30 +266,21 @@ class PropertyMistakeTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-			lock.ttl=30                           | means 30 milliseconds. Write "30s", or "30ms" if
+			lock.ttl=30                           | means 30 milliseconds. Write "30s" for seconds, or "30ms" for
+			lock.ttl=1200                         | Write "1200s"
+			lock.ttl=30000                        | or "30000ms"
+			lock.redlock.node-timeout=50          | or "50ms"
 			LOCK_WAIT_TIME=5                      | lock.wait-time: "5" has no unit
 			lock.ttl=${UNDEFINED_TTL:3600}        | Write "3600s"
-			lock.once.retention=90                | Write "90d", or "90ms"
+			lock.once.retention=90000             | Write "90000d" for days, or "90000ms"
 			lock.once.retention=3M                | minutes, not months. Write "90d" for months, or "3m"
 			lock.namespace=${UNDEFINED_APP}       | '${UNDEFINED_APP}' is not resolved
 			lock.namespace=shop-$(STAGE)          | '$(STAGE)' is not resolved
 			lock.fencing.http.hosts=a,${UNDEFINED} | '${UNDEFINED}' is not resolved
-			spring.application.name=@project.name@ | spring.application.name: the placeholder '@project.name@'
-			lock.namespace=${UNDEFINED_APP:}      | lock.namespace: it is empty
-			spring.application.name=              | the namespace 'application'
-			lock.correctness.backend=             | whichever store is available
-			lock.tables.schema=                   | the connection's schema
-			lock.fencing.jdbc.data-source=        | the primary DataSource
-			`lock.namespace=orders `              | Write orders,
-			lock.namespace="orders"               | Write orders,
+			lock.namespace=${UNDEFINED_APP:}      | To keep the present name, write lock.namespace=application
 			""")
 	void misreadValueIsReported(String line, String text) {
 		assertThat(reports(line)).singleElement().asString().contains(text);
-	}
-
-	@Test
-	void plausibleMillisecondsAreNotReported() {
-		assertThat(reports("lock.ttl=30000", "lock.wait-time=500", "lock.redlock.node-timeout=50")).isEmpty();
 	}
 
 	@Test
@@ -235,7 +292,8 @@ class PropertyMistakeTests {
 	@ParameterizedTest
 	@ValueSource(strings = { "lock.wait-time=0", "lock.ttl=30ms", "lock.ttl=PT1M", "lock.ttl=1M", "lock.ttl=",
 			"lock.once.retention=90m", "lock.namespace=${UNDEFINED_APP:orders}", "lock.namespace=my shop",
-			"lock.etcd.password=a${b}", "lock.etcd.user=", "lock.etcd.ssl.bundle=", "spring.application.name=orders" })
+			"lock.namespace=b\u00fccher", "lock.namespace=c#", "lock.etcd.password=a${b}", "lock.etcd.user=",
+			"lock.etcd.ssl.bundle=", "spring.application.name=orders" })
 	void valueThatMeansWhatItSaysIsNotReported(String line) {
 		assertThat(reports(line)).isEmpty();
 	}
@@ -260,14 +318,6 @@ class PropertyMistakeTests {
 			.startsWith("lock.tll: ");
 		assertThat(reports("lock.redlock.node=a", "lock.intended.unknown-property=lock.redlock*")).isEmpty();
 		assertThat(reports("LOCK_MAX_HOLD=2h", "LOCK_INTENDED_UNKNOWNPROPERTY=LOCK_MAX_HOLD")).isEmpty();
-	}
-
-	@Test
-	void mistakeCanStopTheApplication() {
-		this.runner.withPropertyValues("lock.on-mistake=fail", "lock.backend=jdbc")
-			.run((context) -> assertThat(context).getFailure()
-				.isInstanceOf(InvalidLockDefinitionException.class)
-				.hasMessageContaining("lock.backend"));
 	}
 
 	@Configuration(proxyBeanMethods = false)

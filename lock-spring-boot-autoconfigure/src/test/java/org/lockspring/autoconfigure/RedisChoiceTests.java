@@ -1,13 +1,9 @@
 package org.lockspring.autoconfigure;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.UUID;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
@@ -31,7 +27,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 /** Applications with a Redis client whose locks are in the database. */
 @Tag("extended")
 @UsesServer({ "h2", "redis" })
-class UnusedRedisTests {
+class RedisChoiceTests {
 
 	private final ApplicationContextRunner withDatabase = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
@@ -45,71 +41,48 @@ class UnusedRedisTests {
 			}, (definition) -> definition.setLazyInit(true));
 
 	@Test
-	void redissonWithoutAStarterIsReportedButFailsNothing() {
-		assertThat(reports(this.withRedisson.withClassLoader(new FilteredClassLoader("org.springframework.data.redis")),
-				"jdbc"))
-			.singleElement()
-			.asString()
-			.contains("[redisson]", "needs a RedisConnectionFactory", "spring-boot-starter-data-redis",
-					"lock.efficiency.backend=jdbc and lock.correctness.backend=jdbc");
+	void redissonWithoutAStarterLeavesTheLocksInTheDatabase() {
+		assertBackend(this.withRedisson.withClassLoader(new FilteredClassLoader("org.springframework.data.redis")),
+				"jdbc");
 	}
 
 	@Test
 	void starterMovesTheLocksToRedis() {
-		assertThat(reports(this.withRedisson.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
-			.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port()), "redis")).isEmpty();
-	}
-
-	@ParameterizedTest
-	@CsvSource({ "lock.efficiency.backend=jdbc, jdbc", "lock.correctness.backend=jdbc, jdbc",
-			"lock.correctness.backend=transaction, jdbc", "lock.enabled=false, memory" })
-	void choiceIsNotReported(String property, String backend) {
-		assertThat(reports(this.withRedisson.withPropertyValues(property), backend))
-			.noneMatch((report) -> report.contains("Redis"));
+		assertBackend(this.withRedisson.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
+			.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port()), "redis");
 	}
 
 	@Test
-	void clientThatIsOnlyOnTheClassPathIsNotReported() {
-		assertThat(reports(this.withDatabase, "jdbc")).isEmpty();
-	}
-
-	@Test
-	void severalFactoriesAreReportedUntilOneIsMarked() {
+	void oneOfSeveralFactoriesMustBeMarked() {
 		ApplicationContextRunner one = withFactory(this.withDatabase, "cache");
-		assertThat(reports(withFactory(one, "sessions"), "jdbc")).singleElement()
-			.asString()
-			.contains("[cache, sessions]", "@LockRedisConnectionFactory");
-		assertThat(reports(one.withUserConfiguration(Marked.class), "redis")).isEmpty();
+
+		assertBackend(withFactory(one, "sessions"), "jdbc");
+		assertBackend(one.withUserConfiguration(Marked.class), "redis");
 	}
 
 	@Test
-	void factoryIsReportedUntilSpringBootsModuleIsThere() {
+	void factoryNeedsSpringBootsModule() {
 		ApplicationContextRunner one = withFactory(this.withDatabase, "cache");
-		assertThat(
-				reports(one.withClassLoader(new FilteredClassLoader(DataRedisAutoConfiguration.class.getPackageName())),
-						"jdbc"))
-			.singleElement()
-			.asString()
-			.contains("Redis module is missing");
-		assertThat(reports(one, "redis")).isEmpty();
+
+		assertBackend(one.withClassLoader(new FilteredClassLoader(DataRedisAutoConfiguration.class.getPackageName())),
+				"jdbc");
+		assertBackend(one, "redis");
 	}
 
 	private static ApplicationContextRunner withFactory(ApplicationContextRunner runner, String name) {
-		return runner.withBean(name, LettuceConnectionFactory.class, UnusedRedisTests::factory);
+		return runner.withBean(name, LettuceConnectionFactory.class, RedisChoiceTests::factory);
 	}
 
 	private static LettuceConnectionFactory factory() {
 		return new LettuceConnectionFactory("127.0.0.1", RedisServer.shared().port());
 	}
 
-	private static List<String> reports(ApplicationContextRunner runner, String backend) {
-		List<String> reports = new ArrayList<>();
+	private static void assertBackend(ApplicationContextRunner runner, String backend) {
 		runner.run((context) -> {
 			assertThat(context.getBean(LockBackends.class).efficiency().name()).isEqualTo(backend);
 			context.getBean(LockTemplate.class).execute(LockRequest.of("k"), (lease) -> null);
-			LockMistakes.of(context).listWithSuspected().forEach((report) -> reports.add(report.toString()));
+			assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
 		});
-		return reports;
 	}
 
 	@Configuration(proxyBeanMethods = false)
