@@ -77,6 +77,8 @@ enum JobContestants implements JobContestant {
 	public ConfigurableApplicationContext start(String name, int port, String url) {
 		return JobContestant.application(this.application, name, port, url)
 			.properties("lock.efficiency.backend=redis", "lock.tables.initialize=always")
+			// Both modes have methods for the same keys, but a contestant uses only one
+			.properties("lock.intended.key-in-two-stores=*")
 			.properties(this.properties)
 			.run();
 	}

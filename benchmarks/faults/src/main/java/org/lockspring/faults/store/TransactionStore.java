@@ -22,8 +22,10 @@ final class TransactionStore implements Store {
 
 	@Override
 	public Map<String, String> properties(int worker) {
+		// Both modes have methods for the same keys, but a run uses only one mode
 		return Map.of("lock.correctness.backend", "transaction", "lock.efficiency.backend", "memory",
-				"lock.tables.initialize", "never", "faults.min-hold", "0");
+				"lock.intended.key-in-two-stores", "EfficiencyLocking#*", "lock.tables.initialize", "never",
+				"faults.min-hold", "0");
 	}
 
 	@Override
