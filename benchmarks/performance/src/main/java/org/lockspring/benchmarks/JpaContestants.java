@@ -54,9 +54,8 @@ enum JpaContestants implements JobContestant {
 	public ConfigurableApplicationContext start(String name, int port, String url) {
 		return JobContestant.application(this.application, name, port, url)
 			// The settings of the README
-			.properties("spring.data.redis.timeout=3s", "lock.namespace=" + name, "lock.efficiency.backend=redis",
-					"lock.correctness.backend=redis", "lock.tables.initialize=always",
-					"lock.fencing.jdbc.terminate-stale-transactions=true", "lock.redis.fence-retention=1h")
+			.properties("lock.namespace=" + name, "lock.efficiency.backend=redis", "lock.correctness.backend=redis",
+					"lock.tables.initialize=always", "lock.fencing.jdbc.terminate-stale-transactions=true")
 			.run();
 	}
 
