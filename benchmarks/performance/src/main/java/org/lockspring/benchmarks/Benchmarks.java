@@ -98,6 +98,7 @@ public final class Benchmarks {
 		workloads.add(new Renewal());
 		workloads.add(new Aspect());
 		workloads.add(new Submissions());
+		workloads.add(new UnlockedQueries());
 		workloads.add(new StartUp());
 		workloads.add(new Memory());
 		return workloads;
