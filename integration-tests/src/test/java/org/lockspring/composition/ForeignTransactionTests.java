@@ -42,13 +42,10 @@ class ForeignTransactionTests {
 		.withBean(DataSource.class, () -> ThreadDataSources.dynamic(this.database, ThreadDataSources.database()))
 		.withPropertyValues("lock.on-mistake=fail");
 
-	private final ApplicationContextRunner wrapped = this.application
-		.withPropertyValues("lock.fencing.jdbc.auto-commit=true");
-
-	@ParameterizedTest
-	@ValueSource(strings = { "dynamic", "by hand", "own manager" })
-	void writeIsRefusedIfTheDataSourceIsWrapped(String kind) {
-		this.wrapped.run((context) -> {
+	@Test
+	void writeIsRefusedIfItsCommitBypassesTheDataSource() {
+		String kind = "dynamic";
+		this.application.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			assertThatExceptionOfType(InvalidLockDefinitionException.class)
 				.isThrownBy(() -> wallets.withoutTransaction(() -> deposit(context, kind)))
@@ -60,11 +57,18 @@ class ForeignTransactionTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "dynamic", "by hand", "own manager" })
-	void writeIsSuspectedOtherwise(String kind) {
+	@ValueSource(strings = { "by hand", "own manager" })
+	void otherCommitsAreFenced(String kind) {
 		this.application.run((context) -> {
-			context.getBean(Wallets.class).withoutTransaction(() -> deposit(context, kind));
-			assertThat(Wallets.reports(context)).singleElement().asString().contains("in place of @DSTransactional");
+			Wallets wallets = context.getBean(Wallets.class);
+			assertThatExceptionOfType(LockOutcomeUnknownException.class)
+				.isThrownBy(() -> wallets.withoutTransaction(() -> {
+					deposit(context, kind);
+					new JdbcTemplate(this.database)
+						.update("UPDATE lock_fence SET token = token + 1, owner = 'successor'");
+					deposit(context, kind);
+				}));
+			assertThat(wallets.balance()).isEqualTo(101);
 		});
 	}
 
@@ -84,7 +88,7 @@ class ForeignTransactionTests {
 
 	@Test
 	void remedyKeepsAStalledHolderFromWriting() {
-		this.wrapped.run((context) -> {
+		this.application.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			assertThatExceptionOfType(LockOutcomeUnknownException.class)
 				.isThrownBy(() -> wallets.withoutTransaction(() -> {
@@ -100,7 +104,7 @@ class ForeignTransactionTests {
 
 	@Test
 	void lockInsideATransactionOfAnOwnManagerIsFenced() {
-		this.wrapped.run((context) -> {
+		this.application.run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			ownManager(context).executeWithoutResult((status) -> wallets.withoutTransaction(() -> wallets.add(1)));
 			assertThat(Wallets.reports(context)).singleElement()
@@ -112,7 +116,7 @@ class ForeignTransactionTests {
 	@Test
 	void statementsOfTheLibraryAreNotReportedUnderAnotherPrefix() {
 		Wallets.application("jdbc", Job.class)
-			.withPropertyValues("lock.fencing.jdbc.auto-commit=true", "lock.tables.prefix=app_")
+			.withPropertyValues("lock.tables.prefix=app_")
 			.run((context) -> {
 				context.getBean(Job.class).run(() -> context.getBean(Wallets.class).add(1));
 				assertThat(Wallets.reports(context)).isEmpty();

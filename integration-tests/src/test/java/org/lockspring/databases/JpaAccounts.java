@@ -41,17 +41,19 @@ class JpaAccounts {
 	 * Change an entity, and return the persistence context that has not written it yet.
 	 */
 	static EntityManager add(Instance instance, int account, int amount) {
-		EntityManager entities = SharedEntityManagerCreator
-			.createSharedEntityManager(instance.get(EntityManagerFactory.class));
+		EntityManager entities = entities(instance);
 		entities.find(Account.class, account).balance += amount;
 		return entities;
 	}
 
 	/** Stands for a cache, or an earlier transaction of the same persistence context. */
 	static void loadWithoutItsRow(Instance instance, int account) {
-		SharedEntityManagerCreator.createSharedEntityManager(instance.get(EntityManagerFactory.class))
-			.createNativeQuery("SELECT %d AS id, 0 AS balance".formatted(account), Account.class)
+		entities(instance).createNativeQuery("SELECT %d AS id, 0 AS balance".formatted(account), Account.class)
 			.getSingleResult();
+	}
+
+	static EntityManager entities(Instance instance) {
+		return SharedEntityManagerCreator.createSharedEntityManager(instance.get(EntityManagerFactory.class));
 	}
 
 	@Entity

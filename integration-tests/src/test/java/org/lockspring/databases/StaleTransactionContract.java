@@ -9,7 +9,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
@@ -345,30 +344,8 @@ abstract class StaleTransactionContract extends TerminationContract {
 	}
 
 	@Test
-	void codeThatAnEndedTransactionWouldNoLongerShieldIsReported() {
-		Consumer<Instance> unfenced = (instance) -> instance.methods()
-			.now(newKey(), () -> instance.methods().withoutTransaction(() -> instance.increment(1)));
-		Instance byDefault = start("jdbc");
-		unfenced.accept(byDefault);
-		assertThat(suspensions(byDefault)).isEmpty();
-
-		Instance instance = terminating(Instance.pool(this.database, 2));
-		Methods methods = instance.methods();
-		instance.inTransaction(() -> methods.withoutTransaction(Methods.NOTHING));
-		methods.now(newKey(), () -> {
-			methods.inNewTransaction(Methods.NOTHING);
-			methods.withoutTransaction(() -> instance.inTransaction(Methods.NOTHING));
-		});
-		assertThat(suspensions(instance)).isEmpty();
-		unfenced.accept(instance);
-		assertThat(suspensions(instance)).singleElement()
-			.asString()
-			.contains("Methods#now", "lock.fencing.jdbc.auto-commit=true");
-	}
-
-	@Test
 	void fencedAutoCommitStatementCannotOverwriteTheSuccessor() {
-		Instance fenced = terminating(Instance.pool(this.database, 2), "lock.fencing.jdbc.auto-commit=true");
+		Instance fenced = terminating(Instance.pool(this.database, 2));
 		String key = newKey();
 		Holder holder = stall(key,
 				(pause) -> fenced.methods().now(key, () -> fenced.methods().withoutTransaction(() -> {
@@ -380,7 +357,6 @@ abstract class StaleTransactionContract extends TerminationContract {
 		this.callers.complete(() -> deposit(key));
 		holder.resumeAndFailWith(LockOutcomeUnknownException.class);
 		assertThat(this.successor.balance(1)).isEqualTo(2);
-		assertThat(suspensions(fenced)).isEmpty();
 	}
 
 	private static Stream<String> suspensions(Instance instance) {

@@ -23,9 +23,9 @@ final class EvictingPool {
 	}
 
 	static <T> T execute(PreparedStatement statement, PreparedStatementCallback<T> callback) throws SQLException {
-		Statement pooled = POSSIBLE ? FencedDataSource.targetOf(statement) : null;
+		Statement pooled = POSSIBLE ? FencedStatement.targetOf(statement) : null;
 		if (pooled == null || !pooled.getClass().getName().startsWith("com.zaxxer.hikari.")) {
-			FencedStatement.markAsOwn(statement);
+			FencedStatement.exempt(statement);
 			return Objects.requireNonNull(callback.doInPreparedStatement(statement));
 		}
 		try {

@@ -1,60 +1,60 @@
 package org.lockspring.jdbc.internal;
 
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.Locale;
+import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
-import org.lockspring.LockLease;
-import org.lockspring.internal.report.Reporter;
+import org.lockspring.CurrentLock;
 
-import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import org.springframework.transaction.ConfigurableTransactionManager;
-import org.springframework.util.ReflectionUtils;
 
 /**
- * Fences auto-commit statements. Under a CORRECTNESS lock, each {@code INSERT},
- * {@code UPDATE}, {@code DELETE}, {@code MERGE} and {@code REPLACE}, and each batch with
- * one, runs in a fenced transaction on its own connection. Queries, DDL and procedure
- * calls are not fenced. A write in a transaction that no fenced manager has begun is
- * reported as a mistake, and so is an auto-commit query on a replica.
+ * The one place that sees the application's statements. It hands out a
+ * {@link FencedConnection} under a lock. Without one, it does so only for MySQL and
+ * MariaDB, whose snapshots matter to a later lock.
  *
- * @since 0.1.0
+ * @see FencedBean
  */
-public final class FencedDataSource extends DelegatingDataSource implements InfrastructureProxy, BeanFactoryAware {
+public final class FencedDataSource extends DelegatingDataSource implements InfrastructureProxy {
 
-	private final Consumer<ConfigurableTransactionManager> fence;
+	private final Supplier<ConnectionRules> rules;
 
-	private final Reporter reporter;
+	private final boolean routes;
 
-	private BiConsumer<LockLease, Connection> reads = (lease, connection) -> {
-	};
+	private final boolean requested;
+
+	private volatile Product product = Product.UNKNOWN;
 
 	/**
-	 * Create a wrapper.
-	 * @param target the guarded data source
-	 * @param fence fences the transactions of a manager
+	 * Create a wrapper. Does not connect.
+	 * @param routes whether the connections may lead to different databases
+	 * @param requested whether a property asks for the wrapper
+	 * @param rules is only asked under a lock
 	 */
-	public FencedDataSource(DataSource target, Consumer<ConfigurableTransactionManager> fence, Reporter reporter) {
+	public FencedDataSource(DataSource target, boolean routes, boolean requested, Supplier<ConnectionRules> rules) {
 		super(target);
-		this.reporter = reporter;
-		this.fence = fence;
+		this.routes = routes;
+		this.requested = requested;
+		this.rules = rules;
 	}
 
-	@Override
-	public void setBeanFactory(BeanFactory beanFactory) {
-		this.reads = new ReplicaReads(beanFactory, this.reporter)::check;
+	/** Return the data source behind a wrapped bean; any other unchanged. */
+	public static DataSource beneath(DataSource dataSource) {
+		DataSource wrapper = (dataSource instanceof FencedBean bean) ? bean.fencedDataSource() : dataSource;
+		return (wrapper instanceof FencedDataSource fenced) ? fenced.obtainTargetDataSource() : dataSource;
+	}
+
+	boolean isRequested() {
+		return this.requested;
+	}
+
+	ConnectionRules rules() {
+		return this.rules.get();
 	}
 
 	@Override
@@ -72,41 +72,43 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 		return wrap(super.getConnection(username, password));
 	}
 
-	private Connection wrap(Connection connection) {
-		return (Connection) proxy(ConnectionProxy.class, (proxy, method, args) -> {
-			if (method.getName().equals("getTargetConnection")) {
-				return connection;
-			}
-			Object result = AopUtils.invokeJoinpointUsingReflection(connection, method, args);
-			return !(result instanceof Statement statement) ? result
-					: proxy(method.getReturnType(),
-							new FencedStatement(statement, (Connection) proxy, args,
-									new StatementTransaction(getWrappedObject(), connection, this.fence), this.reporter,
-									(lease) -> this.reads.accept(lease, connection)));
-		});
+	/** Return a connection of the target as the application gets it. */
+	public Connection wrap(Connection connection) {
+		// A lazy proxy would connect to answer, so its first statement asks
+		boolean observed = !CurrentLock.leases().isEmpty()
+				|| ((connection instanceof ConnectionProxy) ? this.product != Product.OTHER : learn(connection));
+		return observed ? FencedConnection.wrap(connection, this) : connection;
 	}
 
-	private static Object proxy(Class<?> type, InvocationHandler handler) {
-		return Proxy.newProxyInstance(FencedDataSource.class.getClassLoader(), new Class<?>[] { type },
-				new Identical(handler));
-	}
-
-	/** Unwrap a statement that this class has wrapped; return any other unchanged. */
-	static Statement targetOf(Statement statement) {
-		return (Proxy.isProxyClass(statement.getClass())
-				&& Proxy.getInvocationHandler(statement) instanceof Identical ours
-				&& ours.handler() instanceof FencedStatement fenced) ? fenced.target() : statement;
-	}
-
-	/** Spring and Hibernate find connections and statements by identity. */
-	private record Identical(InvocationHandler handler) implements InvocationHandler {
-
-		@Override
-		@SuppressWarnings("ReferenceEquality")
-		public Object invoke(Object proxy, Method method, Object[] args) throws Throwable {
-			return ReflectionUtils.isEqualsMethod(method) ? (Object) (proxy == args[0])
-					: this.handler.invoke(proxy, method, args);
+	/** Note that a connection has reached its database. */
+	void connected(Connection connection) {
+		if (!this.routes) {
+			learn(connection);
 		}
+	}
+
+	/** Return whether a connection has to be observed without a lock. */
+	private boolean learn(Connection connection) {
+		if (this.product == Product.UNKNOWN) {
+			try {
+				this.product = isInnoDb(connection) ? Product.INNODB : this.routes ? this.product : Product.OTHER;
+			}
+			catch (SQLException | RuntimeException ex) {
+				return false; // the application will get that error itself
+			}
+		}
+		return this.product == Product.INNODB;
+	}
+
+	/** Drivers know this without a request. */
+	static boolean isInnoDb(Connection connection) throws SQLException {
+		String name = String.valueOf(connection.getMetaData().getDatabaseProductName()).toLowerCase(Locale.ROOT);
+		return name.contains("mysql") || name.contains("mariadb");
+	}
+
+	private enum Product {
+
+		UNKNOWN, INNODB, OTHER
 
 	}
 

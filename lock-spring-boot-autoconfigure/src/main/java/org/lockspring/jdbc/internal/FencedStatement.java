@@ -2,28 +2,15 @@ package org.lockspring.jdbc.internal;
 
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.sql.Wrapper;
-import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.CurrentLock;
-import org.lockspring.LockLease;
-import org.lockspring.LockMode;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.transaction.internal.TransactionState;
 
-import org.springframework.aop.support.AopUtils;
-
-/** A statement of a {@link FencedDataSource}, which decides what needs a transaction. */
+/** A statement of a {@link FencedConnection}, which knows the text of each execution. */
 final class FencedStatement implements InvocationHandler {
-
-	// DDL and procedures may commit, or refuse to run in a transaction
-	private static final Pattern WRITE = Pattern
-		.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:WITH\\b.*?\\b)?(?:INSERT|UPDATE|DELETE|MERGE|REPLACE)\\b");
 
 	private final Statement target;
 
@@ -31,89 +18,81 @@ final class FencedStatement implements InvocationHandler {
 
 	private final String prepared;
 
-	private final StatementTransaction transaction;
+	private final ObservedTransaction transaction;
 
-	private final Reporter reporter;
+	/** The kind of the texts in the batch. */
+	private SqlKind batch = SqlKind.NEUTRAL;
 
-	private final Consumer<LockLease> readCheck;
+	/** Whether the library sends it, or an outer wrapper has applied the rules. */
+	private boolean exempt;
 
-	private boolean batchWrites;
-
-	/** Whether it is a statement of the library, which is never fenced or reported. */
-	private boolean own;
-
-	FencedStatement(Statement target, Connection connection, Object @Nullable [] creation,
-			StatementTransaction transaction, Reporter reporter, Consumer<LockLease> readCheck) {
-
+	FencedStatement(Statement target, Connection connection, String prepared, ObservedTransaction transaction) {
 		this.target = target;
 		this.connection = connection;
-		this.prepared = sql(creation, "");
+		this.prepared = prepared;
 		this.transaction = transaction;
-		this.reporter = reporter;
-		this.readCheck = readCheck;
 	}
 
-	/**
-	 * Tell a statement of the library from the application's, whatever the tables are
-	 * called. Other wrappers may lie around the fenced one.
-	 */
-	static void markAsOwn(Statement statement) throws SQLException {
+	/** Exempt a statement from the rules. Other wrappers may lie around the fenced one. */
+	static void exempt(Statement statement) throws SQLException {
 		if (statement.isWrapperFor(FencedStatement.class)) {
 			FencedStatement fenced = statement.unwrap(FencedStatement.class);
-			fenced.own = true;
-			markAsOwn(fenced.target);
+			fenced.exempt = true;
+			exempt(fenced.target);
 		}
 	}
 
-	Statement target() {
-		return this.target;
+	/** Unwrap a statement that this class has wrapped; return any other unchanged. */
+	static Statement targetOf(Statement statement) {
+		return (Proxy.isProxyClass(statement.getClass())
+				&& Proxy.getInvocationHandler(statement) instanceof FencedStatement fenced) ? targetOf(fenced.target)
+						: statement;
 	}
 
 	@Override
-	@SuppressWarnings("NullAway") // it does not see that a callback may return null
+	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find it by identity
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
-		String name = method.getName();
-		if (method.getDeclaringClass() == Wrapper.class && args != null && args[0] == FencedStatement.class) {
-			return name.equals("unwrap") ? this : true;
-		}
-		boolean writingBatch = this.batchWrites && name.endsWith("Batch");
-		if (name.endsWith("Batch")) {
-			this.batchWrites = name.equals("addBatch") && (writingBatch || writes(sql(args, "")));
-		}
-		CurrentLock.Callback<@Nullable Object, Throwable> call = () -> AopUtils
-			.invokeJoinpointUsingReflection(this.target, method, (args != null) ? args : new Object[0]);
-		LockLease lease = (name.startsWith("execute") && !this.own) ? leaseWithToken() : null;
-		if (lease != null && (writingBatch || writes(sql(args, this.prepared)))) {
-			if (this.connection.getAutoCommit()) {
-				// In a transaction, PostgreSQL would return a cursor, which the commit
-				// closes
-				this.target.setFetchSize(0);
-				return this.transaction.run(call);
+		Object first = (args != null) ? args[0] : null;
+		switch (method.getName()) {
+			case "execute", "executeQuery", "executeUpdate", "executeLargeUpdate" -> {
+				return execute(this.transaction.classify((first instanceof String sql) ? sql : this.prepared), method,
+						args);
 			}
-			if (!TransactionState.current().isFollowed()) {
-				this.reporter.report(ForeignTransactions.writesUnder(lease));
+			case "executeBatch", "executeLargeBatch" -> {
+				SqlKind kind = this.batch.followedBy(this.transaction.classify(this.prepared));
+				this.batch = SqlKind.NEUTRAL;
+				return execute(kind.followedBy(kind), method, args);
+			}
+			case "addBatch" -> {
+				if (first instanceof String sql) {
+					this.batch = this.batch.followedBy(SqlKind.of(sql, true));
+				}
+			}
+			case "clearBatch" -> this.batch = SqlKind.NEUTRAL;
+			case "getConnection" -> {
+				return this.connection;
+			}
+			case "isWrapperFor", "unwrap" -> {
+				boolean unwraps = method.getName().equals("unwrap");
+				if (FencedStatement.class.equals(first)) {
+					return unwraps ? this : (Object) true;
+				}
+				if (unwraps) {
+					this.transaction.snapshot().loseSight();
+				}
+			}
+			case "equals" -> {
+				return proxy == first;
+			}
+			default -> {
 			}
 		}
-		else if (lease != null && this.connection.getAutoCommit()) {
-			this.readCheck.accept(lease);
-		}
-		return name.equals("getConnection") ? this.connection : call.run();
+		return FencedConnection.call(this.target, method, args);
 	}
 
-	private static @Nullable LockLease leaseWithToken() {
-		return CurrentLock.leases()
-			.stream()
-			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS)
-			.findFirst()
-			.orElse(null);
-	}
-
-	private static boolean writes(String sql) {
-		return WRITE.matcher(sql).lookingAt();
-	}
-
-	private static String sql(Object @Nullable [] args, String otherwise) {
-		return (args != null && args.length > 0 && args[0] instanceof String sql) ? sql : otherwise;
+	private @Nullable Object execute(SqlKind kind, Method method, Object @Nullable [] args) throws Throwable {
+		ObservedTransaction.Call call = () -> FencedConnection.call(this.target, method, args);
+		return this.exempt ? this.transaction.observe(kind, call) : this.transaction.execute(kind, this.target, call);
 	}
 
 }

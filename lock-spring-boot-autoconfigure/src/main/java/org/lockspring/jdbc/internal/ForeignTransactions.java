@@ -11,15 +11,14 @@ import org.lockspring.transaction.internal.TransactionReports;
 public final class ForeignTransactions {
 
 	private static final String PROBLEM = "a transaction that bypasses Spring's transaction manager beans, as with "
-			+ "@DSTransactional or a commit by hand. Its commit is not checked, so a holder that has stalled can still write";
+			+ "@DSTransactional. Its commit cannot be checked, so a holder that has stalled can still write";
 
-	private static final String REMEDY = "Use Spring's @Transactional instead, with one transaction for each database. "
-			+ "lock.fencing.jdbc.auto-commit does not fence it";
+	private static final String REMEDY = "Use Spring's @Transactional instead, with one transaction for each database";
 
 	private ForeignTransactions() {
 	}
 
-	static Report writesUnder(LockLease lease) {
+	public static Report writesUnder(LockLease lease) {
 		List<String> names = TransactionReports.names(lease);
 		return new Report(Risk.FOREIGN_TRANSACTION, !TransactionReports.mayBeFencedByHand(lease),
 				"The CORRECTNESS lock of " + names.get(0), "it writes in " + PROBLEM, REMEDY)

@@ -51,6 +51,11 @@ public final class Routing {
 
 	/** Remove the proxies that have no influence on the database of a write. */
 	public static DataSource withoutProxies(DataSource dataSource) {
+		if (dataSource instanceof FencedBean bean) {
+			// The property has always decided where the entries of some routers are
+			FencedDataSource fenced = bean.fencedDataSource();
+			return withoutProxies(fenced.isRequested() ? fenced : fenced.getWrappedObject());
+		}
 		if (dataSource instanceof TransactionAwareDataSourceProxy
 				|| dataSource instanceof LazyConnectionDataSourceProxy) {
 			return withoutProxies(Objects.requireNonNull(((DelegatingDataSource) dataSource).getTargetDataSource()));

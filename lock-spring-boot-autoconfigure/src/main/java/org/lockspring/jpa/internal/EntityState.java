@@ -62,6 +62,16 @@ final class EntityState {
 		return !this.values.isSame(this.types[attribute], this.known[attribute], this.current[attribute]);
 	}
 
+	/** Return a copy of the current attributes. */
+	@Nullable Object[] copy() {
+		return attributes().mapToObj((i) -> isWritten(i) ? this.types[i].deepCopy(this.current[i], this.session.getFactory()) : null).toArray();
+	}
+
+	/** Return whether a column has changed since a {@link #copy}. */
+	boolean differsFrom(@Nullable Object[] copy) {
+		return attributes().anyMatch((i) -> isWritten(i) && !this.values.isSame(this.types[i], copy[i], this.current[i]));
+	}
+
 	/** Return an unchanged attribute that Hibernate takes for changed. */
 	Optional<String> attributeWithoutEquals() {
 		return attributes()
@@ -159,16 +169,20 @@ final class EntityState {
 		return isWritten(attribute) && (!this.types[attribute].isMutable() || hasWrittenRow());
 	}
 
+	boolean hasWrittenRow() {
+		return hasWrittenRow(this.session, this.entry);
+	}
+
 	/**
 	 * Return whether the open transaction has written, and thereby locked, the whole row.
 	 * Any difference is then its own doing: a trigger, a default, padding or a bulk
 	 * statement.
 	 */
 	@SuppressWarnings({ "deprecation", "removal" }) // Hibernate 6.6 has no other method
-	boolean hasWrittenRow() {
-		return this.entry.getLockMode() == LockMode.WRITE && this.session.isTransactionInProgress()
-				&& !this.persister.getEntityMetamodel().isDynamicUpdate()
-				&& this.persister instanceof AbstractEntityPersister tables && tables.getTableSpan() == 1;
+	static boolean hasWrittenRow(EventSource session, EntityEntry entry) {
+		return entry.getLockMode() == LockMode.WRITE && session.isTransactionInProgress()
+				&& !entry.getPersister().getEntityMetamodel().isDynamicUpdate()
+				&& entry.getPersister() instanceof AbstractEntityPersister tables && tables.getTableSpan() == 1;
 	}
 
 	/** Make a stored value the known one, and the current one unless that is changed. */

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.hibernate.Hibernate;
+import org.hibernate.LockMode;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.Status;
 import org.hibernate.event.spi.EventSource;
@@ -41,14 +42,15 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 	 * refreshed without losing a change. Nothing has been refreshed then
 	 */
 	List<ManagedEntity> refresh() {
+		var collections = loadedCollections();
 		Map<EntityPersister, List<ManagedEntity>> types = entities()
 			.filter((managed) -> managed.entry().isExistsInDatabase())
 			.collect(Collectors.groupingBy(ManagedEntity::persister, LinkedHashMap::new, Collectors.toList()));
-		if (types.isEmpty()) {
+		List<ManagedEntity> all = types.values().stream().flatMap(List::stream).toList();
+		// A needless query would take the snapshot
+		if (all.stream().allMatch((managed) -> isOwnWork(managed, collections))) {
 			return List.of();
 		}
-		List<ManagedEntity> all = types.values().stream().flatMap(List::stream).toList();
-		var collections = loadedCollections();
 		List<Runnable> refreshes = new ArrayList<>();
 		try (RowReader reader = new RowReader(this.session)) {
 			// After a failure, each row or collection is read by itself
@@ -66,6 +68,22 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 			refreshes.forEach(Runnable::run);
 		}
 		return all.stream().filter((each) -> !each.doubts().isEmpty()).toList();
+	}
+
+	/** Return whether the open transaction has written all of it, so nobody else can. */
+	private static boolean isOwnWork(ManagedEntity managed,
+			IdentityHashMap<Object, List<PersistentCollection<?>>> collections) {
+		return EntityState.hasWrittenRow(managed.session(), managed.entry()) && collections.getOrDefault(managed.entity(), List.of())
+			.stream()
+			.allMatch(PersistentCollection::isDirectlyAccessible);
+	}
+
+	/** Return the entities whose updates neither a version nor a row lock protects. */
+	List<ManagedEntity> unprotected() {
+		return entities()
+			.filter((managed) -> managed.entry().isExistsInDatabase() && !managed.persister().isVersioned()
+					&& managed.entry().getLockMode().lessThan(LockMode.UPGRADE_NOWAIT))
+			.toList();
 	}
 
 	private CollectionPersister role(PersistentCollection<?> collection) {

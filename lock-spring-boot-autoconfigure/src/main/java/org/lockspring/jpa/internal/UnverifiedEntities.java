@@ -1,6 +1,7 @@
 package org.lockspring.jpa.internal;
 
 import java.util.IdentityHashMap;
+import java.util.function.Function;
 
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.EntityEntry;
@@ -8,13 +9,14 @@ import org.hibernate.event.spi.EventSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
+import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.transaction.internal.TransactionReports;
 
 /**
- * The entities of one session that a {@code CORRECTNESS} lock has left alone, and that
- * have no version. An update of one is reported before it is written.
+ * The entities of one session that a lock could not refresh, and that have no version. An
+ * update of one is reported before it is written.
  */
 final class UnverifiedEntities implements SessionEventListener {
 
@@ -31,15 +33,37 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	/** Watch an entity until it is written or read again. */
 	void add(ManagedEntity managed, LockLease lease) {
+		String name = managed.entry().getEntityName();
+		add(managed, lease, null, (held) -> TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, held,
+				("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
+						+ "change of another caller")
+					.formatted(name),
+				"The entity is not refreshed because %s. Load it only under the lock, or add @Version"
+					.formatted(managed.doubts().get(0))));
+	}
+
+	/**
+	 * The same for an entity from an old snapshot. That is every entity of the caller, so
+	 * only the changes of the locked code count.
+	 */
+	void addFromOldSnapshot(ManagedEntity managed, LockLease lease) {
+		Watch present = this.watches.get(managed.entity());
+		if (present == null || !present.changedUnderLock()) {
+			String action = "changes an entity " + managed.entry().getEntityName() + " from that time";
+			add(managed, lease, managed.state().copy(), (held) -> TransactionReports.oldSnapshot(held, action));
+		}
+	}
+
+	private void add(ManagedEntity managed, LockLease lease, @Nullable Object @Nullable [] before,
+			Function<LockLease, Report> report) {
 		EntityEntry entry = managed.entry();
-		this.watches.put(managed.entity(),
-				new Watch(lease, entry, entry.getLoadedState(), managed.doubts().get(0), false));
+		this.watches.put(managed.entity(), new Watch(lease, entry, entry.getLoadedState(), before, report, false));
 	}
 
 	/** Note the changes of a critical section, whose transaction may flush them later. */
 	void leaving(LockLease lease) {
 		this.watches.replaceAll((entity, watch) -> (watch.lease().key().equals(lease.key()) && isChanged(entity, watch))
-				? new Watch(lease, watch.entry(), watch.snapshot(), watch.reason(), true) : watch);
+				? new Watch(lease, watch.entry(), watch.snapshot(), watch.before(), watch.report(), true) : watch);
 	}
 
 	boolean isInTransaction() {
@@ -62,12 +86,7 @@ final class UnverifiedEntities implements SessionEventListener {
 				.findFirst()
 				.orElse(watch.changedUnderLock() ? watch.lease() : null);
 			if (lease != null && isChanged(entity, watch)) {
-				this.reporter.report(TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, lease,
-						("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
-								+ "change of another caller")
-							.formatted(watch.entry().getEntityName()),
-						"The entity is not refreshed because %s. Load it only under the lock, or add @Version"
-							.formatted(watch.reason())));
+				this.reporter.report(watch.report().apply(lease));
 			}
 		});
 	}
@@ -83,7 +102,7 @@ final class UnverifiedEntities implements SessionEventListener {
 		try {
 			EntityState state = new EntityState(this.session, entity, watch.entry());
 			// The open transaction has written the row, so no one else can have
-			return state.isChanged() && !state.hasWrittenRow();
+			return state.isChanged() && !state.hasWrittenRow() && (watch.before() == null || state.differsFrom(watch.before()));
 		}
 		catch (RuntimeException ex) {
 			return false; // a getter fails, and so will the flush
@@ -91,7 +110,7 @@ final class UnverifiedEntities implements SessionEventListener {
 	}
 
 	@SuppressWarnings("ArrayRecordComponent") // only its identity counts
-	private record Watch(LockLease lease, EntityEntry entry, Object @Nullable [] snapshot, String reason,
+	private record Watch(LockLease lease, EntityEntry entry, Object @Nullable [] snapshot, @Nullable Object @Nullable [] before, Function<LockLease, Report> report,
 			boolean changedUnderLock) {
 
 	}

@@ -88,6 +88,19 @@ public record FenceClaim(String resource, FencingToken token, String namespace, 
 	}
 
 	/**
+	 * Return whether a row would accept this claim.
+	 * @param row a result of {@link SqlText#FENCE_SELECT_NEWEST}
+	 * @return whether it has this claim, or an older one of the same origin
+	 */
+	public boolean follows(SqlRow row) {
+		return (row.number(0) < this.token.value() || isIn(row)) && hasOrigin(row);
+	}
+
+	private boolean hasOrigin(SqlRow row) {
+		return this.sent || row.text(2).equals("none") || row.text(2).equals(this.namespace);
+	}
+
+	/**
 	 * Return whether a snapshot contains the work of all earlier holders.
 	 * @param seen the result of {@link SqlText#FENCE_SELECT}, after the row was locked
 	 * @param newest the result of {@link SqlText#FENCE_SELECT_NEWEST}
@@ -109,7 +122,7 @@ public record FenceClaim(String resource, FencingToken token, String namespace, 
 	public void requireAccepted(List<SqlRow> rows, LockTables tables) {
 		String table = tables.rename("lock_fence");
 		SqlRow row = rows.isEmpty() ? null : rows.get(0);
-		if (row != null && !this.sent && !row.text(2).equals("none") && !row.text(2).equals(this.namespace)) {
+		if (row != null && !hasOrigin(row)) {
 			throw new FencingTokenRegressionException(this.resource, this.token, newest(row),
 					("its tokens come from '%s', this one from '%s', and they cannot be compared. When no process "
 							+ "acquires locks from '%1$s' any more, run: DELETE FROM %3$s WHERE namespace = '%4$s'")

@@ -14,11 +14,6 @@ final class TerminationState {
 
 	private @Nullable RuntimeException termination;
 
-	/** Whether no other transaction has begun since this one was last suspended. */
-	private boolean suspendedAlone;
-
-	private @Nullable Runnable afterSuspensionAlone;
-
 	TerminationState(TerminableTransaction transaction) {
 		this.transaction = transaction;
 	}
@@ -30,26 +25,6 @@ final class TerminationState {
 	/** Return the exception for the caller if a successor has ended the transaction. */
 	@Nullable RuntimeException termination() {
 		return this.termination;
-	}
-
-	void afterSuspensionAlone(Runnable action) {
-		if (this.afterSuspensionAlone == null) {
-			this.afterSuspensionAlone = action;
-		}
-	}
-
-	void innerBegins() {
-		this.suspendedAlone = false;
-	}
-
-	void suspended() {
-		this.suspendedAlone = true;
-	}
-
-	void resumed() {
-		if (this.suspendedAlone && this.afterSuspensionAlone != null) {
-			this.afterSuspensionAlone.run();
-		}
 	}
 
 	void committed() {

@@ -55,14 +55,6 @@ public final class Terminations {
 	}
 
 	/**
-	 * If successors may end the innermost transaction, run an action whenever it resumes
-	 * after code that has begun no transaction. Only the first action is kept.
-	 */
-	public void afterSuspensionAlone(Runnable action) {
-		innermost().ifPresent((state) -> state.afterSuspensionAlone(action));
-	}
-
-	/**
 	 * Return the exception for the caller of the transaction that has just completed, if
 	 * it has lost both its connection and a lock.
 	 */
@@ -74,13 +66,8 @@ public final class Terminations {
 		return Optional.ofNullable(this.innermost).map(TrackedTransaction::terminable);
 	}
 
-	/** Note that a new transaction is about to begin. */
-	public void beginning() {
-		innermost().ifPresent(TerminationState::innerBegins);
-		betweenInnerTransactions();
-	}
-
-	void betweenInnerTransactions() {
+	/** Note that a new transaction is about to begin, or an outer one resumes. */
+	public void betweenInnerTransactions() {
 		for (TrackedTransaction state = this.innermost; state != null; state = state.outer()) {
 			TerminationState found = state.terminable();
 			if (found != null) {

@@ -211,18 +211,8 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	}
 
 	@Override
-	public void suspend() {
-		if (this.terminable != null && this.phase == Phase.OPEN) {
-			this.terminable.suspended();
-		}
-	}
-
-	@Override
 	public void resume() {
 		this.listener.resumed();
-		if (this.terminable != null && this.phase == Phase.OPEN) {
-			this.terminable.resumed();
-		}
 	}
 
 	@Override

@@ -55,6 +55,17 @@ public final class TransactionReports {
 			.named(TransactionSynchronizationManager.getCurrentTransactionName());
 	}
 
+	/** Describe code that works with a snapshot from before its lock. */
+	public static Report oldSnapshot(LockLease lease, String action) {
+		return of(Risk.OLD_SNAPSHOT, true, lease,
+				("it has read before it acquired the lock, and the locked code %s. At REPEATABLE READ, that snapshot "
+						+ "lacks the commit of the last holder, whose update would be lost")
+					.formatted(action),
+				"Lock the outermost method, with all keys; or set joinTransaction = false on a REQUIRES_NEW method; "
+						+ "or give the transaction isolation = READ_COMMITTED. A @Version on each changed entity "
+						+ "also prevents the loss");
+	}
+
 	private static String subject() {
 		return subject(TransactionSynchronizationManager.getCurrentTransactionName());
 	}

@@ -21,6 +21,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.DruidConnections;
+import org.lockspring.jdbc.internal.FencedDataSource;
 import org.lockspring.jdbc.internal.OwnPool;
 import org.lockspring.sql.internal.ConnectionErrors;
 
@@ -95,7 +96,7 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		if (pool == null && ClassUtils.isPresent(DRUID, loader)) {
 			pool = DataSourceUnwrapper.unwrap(wrapper, ClassUtils.resolveClassName(DRUID, loader));
 		}
-		return pool instanceof DataSource found && canCopy(found);
+		return pool instanceof DataSource found && canCopy(FencedDataSource.beneath(found));
 	}
 
 	static void resume(DataSource application) {

@@ -6,6 +6,7 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.PrivateMember;
+import org.lockspring.jdbc.internal.FencedBean;
 import org.lockspring.jdbc.internal.FencedDataSource;
 import org.lockspring.jdbc.internal.Routing;
 
@@ -32,6 +33,9 @@ final class PoolWrappers {
 	}
 
 	private static @Nullable Object target(DataSource wrapper) {
+		if (wrapper instanceof FencedBean bean) {
+			return bean.fencedDataSource();
+		}
 		Class<?> type = wrapper.getClass();
 		if (wrapper instanceof DelegatingDataSource delegating) {
 			return (wrapper instanceof FencedDataSource || type.getName().equals(DECORATED) || isSprings(type))

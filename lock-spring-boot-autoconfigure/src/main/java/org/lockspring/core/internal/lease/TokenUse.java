@@ -14,9 +14,8 @@ import org.lockspring.internal.report.Risk;
 /** What the fencing token of one lease has protected. */
 public final class TokenUse {
 
-	private static final String REMEDY = "Use Spring's @Transactional, also in place of @DSTransactional or a commit by hand, or send "
-			+ "CurrentLock.fencingToken() to the resource and let it refuse older tokens. Only for "
-			+ "statements outside of any transaction, set lock.fencing.jdbc.auto-commit=true. If a "
+	private static final String REMEDY = "Write through a DataSource bean or in Spring's @Transactional, or send "
+			+ "CurrentLock.fencingToken() to the resource and let it refuse older tokens. If a "
 			+ "duplicate run does no harm, use mode = EFFICIENCY";
 
 	private final Reporter reporter;

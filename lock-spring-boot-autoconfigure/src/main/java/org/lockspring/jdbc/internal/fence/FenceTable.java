@@ -18,6 +18,7 @@ import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.transaction.internal.Snapshots;
 import org.lockspring.transaction.internal.TransactionConflictException;
 
 import org.springframework.dao.CannotAcquireLockException;
@@ -97,7 +98,16 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	 */
 	void claimInTransaction(FenceClaim claim, boolean hasRead, boolean expired) {
 		if (hasRead && this.session.mayHaveStaleSnapshot()) {
-			requireNewSnapshot(claim);
+			List<SqlRow> newest = lockRow(claim);
+			Snapshots seen = this.session.withConnection(Snapshots::of).filter(Snapshots::hasOnlyWritten).orElse(null);
+			if (seen != null && newest.size() == 1 && claim.follows(newest.get(0))) {
+				// Only a trigger can have taken the snapshot, and the comparison would
+				// take it. Meanwhile the locked row keeps others out, and the claim is
+				// repeated before the commit
+				seen.checkBeforeQuery(() -> requireNewSnapshot(claim, lockRow(claim)));
+				return;
+			}
+			requireNewSnapshot(claim, newest);
 		}
 		if (expired) {
 			claimAndCount(claim, false);
@@ -137,15 +147,19 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 		return this.added.upsert(statement, this.session.dialect());
 	}
 
+	/** Lock the row without changing it, and return its newest version. */
+	private List<SqlRow> lockRow(FenceClaim claim) {
+		Map<String, ?> row = row(claim);
+		this.session.insertUnlessPresent(this.added.insert(), row);
+		return this.session.query("{fence_select_newest}", row);
+	}
+
 	/**
 	 * Compare the transaction's snapshot with the newest claim, as other databases do.
 	 */
-	private void requireNewSnapshot(FenceClaim claim) {
-		Map<String, ?> row = row(claim);
-		this.session.insertUnlessPresent(this.added.insert(), row);
-		List<SqlRow> newest = this.session.query("{fence_select_newest}", row);
+	private void requireNewSnapshot(FenceClaim claim, List<SqlRow> newest) {
 		// After the wait: this query takes the snapshot if there is none yet
-		List<SqlRow> snapshot = this.session.query("{fence_select}", row);
+		List<SqlRow> snapshot = this.session.query("{fence_select}", row(claim));
 		if (!claim.isCurrent(snapshot, newest)) {
 			throw new TransactionConflictException(("The transaction has read data before it claimed '%s', and another "
 					+ "holder has changed data since")

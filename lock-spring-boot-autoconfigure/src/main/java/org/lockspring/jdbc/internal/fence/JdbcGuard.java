@@ -38,6 +38,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * The claims behind a {@link org.lockspring.jdbc.JdbcFencingGuard}: it decides in which
@@ -210,6 +211,17 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 				connection.rollback();
 			}
 		});
+	}
+
+	/** Return whether this guard is that of a data source. */
+	boolean guards(DataSource other) {
+		return TransactionSynchronizationUtils.unwrapResourceIfNecessary(this.dataSource)
+			.equals(TransactionSynchronizationUtils.unwrapResourceIfNecessary(other));
+	}
+
+	/** Claim in the open transaction of a connection. */
+	void claimOn(Connection connection, String resource, FencingToken token) {
+		this.claims.claimOn(new SingleConnectionDataSource(connection, true), begin(resource, token));
 	}
 
 	@Override

@@ -8,44 +8,30 @@ import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.Memo;
 import org.lockspring.internal.report.Report;
 import org.lockspring.transaction.internal.CallerTransactions;
-import org.lockspring.transaction.internal.IsolationProbe;
 import org.lockspring.transaction.internal.TransactionConflictException;
 import org.lockspring.transaction.internal.TransactionReports;
 
 import org.springframework.beans.factory.BeanCreationNotAllowedException;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The facts that choose the advice for a lock that has joined an open transaction. */
-record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optional<IsolationProbe>> probe) {
+record JoinAdvice(Supplier<Optional<CallerTransactions>> callers) {
 
 	/** For a participant that is no bean. */
-	static final JoinAdvice NONE = new JoinAdvice(Optional::empty, Optional::empty);
+	static final JoinAdvice NONE = new JoinAdvice(Optional::empty);
 
 	static JoinAdvice of(BeanFactory beans) {
-		return new JoinAdvice(find(beans, CallerTransactions.class), find(beans, IsolationProbe.class));
-	}
-
-	private static <T> Supplier<Optional<T>> find(BeanFactory beans, Class<T> type) {
-		return Memo.of(() -> beans.getBeanProvider(type).stream().findFirst());
-	}
-
-	/** The lookups create beans, and advice must not break a lock during the shutdown. */
-	private static <T> Optional<T> unlessClosing(Supplier<Optional<T>> lookup) {
-		try {
-			return lookup.get();
-		}
-		catch (BeanCreationNotAllowedException ex) {
-			return Optional.empty();
-		}
+		return new JoinAdvice(Memo.of(() -> beans.getBeanProvider(CallerTransactions.class).stream().findFirst()));
 	}
 
 	/** Return whether the lease is that of a method with its own transaction. */
 	boolean needNotJoin(ManagedLease lease) {
-		return unlessClosing(() -> this.callers.get().filter((found) -> found.canSuspendFor(lease.request().caller())))
-			.isPresent();
+		try {
+			return this.callers.get().filter((found) -> found.canSuspendFor(lease.request().caller())).isPresent();
+		}
+		catch (BeanCreationNotAllowedException ex) {
+			return false; // advice must not break a lock during the shutdown
+		}
 	}
 
 	static String remedy(ManagedLease lease) {
@@ -67,13 +53,6 @@ record JoinAdvice(Supplier<Optional<CallerTransactions>> callers, Supplier<Optio
 	/** Return the report for a lease that has joined an open transaction. */
 	Report explain(Report report, ManagedLease lease) {
 		return needNotJoin(lease) ? report.withRemedy(remedy(lease)) : report;
-	}
-
-	/** As {@link IsolationProbe#mayKeepSnapshot}, for any transaction. */
-	boolean mayKeepSnapshot(TransactionExecution transaction) {
-		Integer declared = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
-		return (declared != null) ? declared > TransactionDefinition.ISOLATION_READ_COMMITTED
-				: unlessClosing(this.probe).map((database) -> database.mayKeepSnapshot(transaction)).orElse(true);
 	}
 
 }

@@ -9,7 +9,6 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.JoinedLocks;
 import org.lockspring.transaction.internal.TransactionState;
 
-import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -30,7 +29,7 @@ final class KeptLocks {
 	/** Whether the transaction has asked for a lock while it kept another. */
 	private boolean nested;
 
-	/** Whether an EFFICIENCY holder may have worked with an old snapshot. */
+	/** Whether a holder in EFFICIENCY has worked in this transaction. */
 	private boolean stale;
 
 	static Optional<KeptLocks> current() {
@@ -50,18 +49,6 @@ final class KeptLocks {
 		this.stale |= !ownTransaction && lease.mode() == LockMode.EFFICIENCY;
 	}
 
-	synchronized void committing(TransactionExecution execution, JoinAdvice advice) {
-		this.stale = this.stale && advice.mayKeepSnapshot(execution);
-	}
-
-	/**
-	 * Only a commit shows whether a stale read is possible, and the one WARN must not
-	 * lack that risk.
-	 */
-	synchronized void rollingBack() {
-		this.first = this.stale ? null : this.first;
-	}
-
 	/** Report the transaction, once. */
 	synchronized void ended(Reporter reporter) {
 		ManagedLease kept = this.first;
@@ -79,7 +66,7 @@ final class KeptLocks {
 			problem += ". The transaction then takes a second key, so calls with keys in different orders can deadlock";
 		}
 		if (this.stale) {
-			problem += ". Above READ COMMITTED, EFFICIENCY allows a stale read from an old snapshot, and so a lost update";
+			problem += ". Above READ COMMITTED, EFFICIENCY allows a stale read from an old snapshot, or refuses the query";
 		}
 		return problem;
 	}

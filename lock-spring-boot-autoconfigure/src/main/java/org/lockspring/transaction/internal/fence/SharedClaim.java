@@ -170,6 +170,10 @@ final class SharedClaim {
 		return this.transaction.equals(other.transaction);
 	}
 
+	boolean isIn(Object transaction) {
+		return this.transaction.equals(transaction);
+	}
+
 	String ownerName() {
 		return this.owner.getName();
 	}

@@ -70,7 +70,7 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 		TransactionStatus scope = manager.getTransaction(NO_TRANSACTION);
 		try {
 			// Even a refused call is no code that runs without a transaction
-			TransactionState.current().terminations().beginning();
+			TransactionState.current().terminations().betweenInnerTransactions();
 			return this.synchronizations.without(call);
 		}
 		finally {

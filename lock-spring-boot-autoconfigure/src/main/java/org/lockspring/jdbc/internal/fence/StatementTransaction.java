@@ -1,14 +1,17 @@
-package org.lockspring.jdbc.internal;
+package org.lockspring.jdbc.internal.fence;
 
 import java.lang.reflect.UndeclaredThrowableException;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.jdbc.internal.LostTransactions;
 
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -18,6 +21,7 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
@@ -27,7 +31,12 @@ import org.springframework.transaction.support.TransactionTemplate;
 record StatementTransaction(DataSource dataSource, Connection connection,
 		Consumer<ConfigurableTransactionManager> fence) {
 
-	@Nullable Object run(CurrentLock.Callback<@Nullable Object, Throwable> statement) throws Throwable {
+	/**
+	 * Run the statement.
+	 * @param survivesError whether to commit what a failed statement has left, as
+	 * auto-commit would for the other rows of a batch
+	 */
+	@Nullable Object run(CurrentLock.Callback<@Nullable Object, Throwable> statement, BooleanSupplier survivesError) throws Throwable {
 		// Spring suspends all other holders itself. This is the one of a completed JPA
 		// transaction
 		Object holder = (TransactionSynchronizationManager
@@ -40,14 +49,24 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 		transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		transaction.setName("auto-commit statement");
 		try {
-			return transaction.<@Nullable Object>execute((status) -> {
+			Object result = transaction.<@Nullable Object>execute((status) -> {
 				try {
 					return statement.run();
+				}
+				catch (SQLException ex) {
+					if (LostTransactions.isDisconnection(ex) || !survivesError.getAsBoolean()) {
+						throw new UndeclaredThrowableException(ex);
+					}
+					return new Failure(ex);
 				}
 				catch (Throwable ex) {
 					throw new UndeclaredThrowableException(ex);
 				}
 			});
+			if (result instanceof Failure failure) {
+				throw failure.error();
+			}
+			return result;
 		}
 		catch (UndeclaredThrowableException | TransactionException ex) {
 			// The caller expects the driver's exception, also for a constraint that fails
@@ -59,6 +78,9 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 				TransactionSynchronizationManager.bindResource(this.dataSource, holder);
 			}
 		}
+	}
+
+	private record Failure(SQLException error) {
 	}
 
 	/** One connection, which Spring binds as that of the whole data source. */
@@ -73,7 +95,7 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 
 		@Override
 		public Object getWrappedObject() {
-			return this.origin;
+			return TransactionSynchronizationUtils.unwrapResourceIfNecessary(this.origin);
 		}
 
 	}

@@ -1,0 +1,33 @@
+package org.lockspring.jdbc.internal;
+
+import java.sql.Connection;
+import java.util.List;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
+import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Report;
+
+/** The fence and the reports, as the connections of one data source need them. */
+public interface ConnectionRules {
+
+	/** Return whether anything checks the tokens of this application. */
+	boolean hasGuards();
+
+	/**
+	 * Run an auto-commit statement in a fenced transaction of its own.
+	 * @param atomic whether a failure undoes all of it anyway
+	 */
+	@Nullable Object runFenced(Connection connection, boolean atomic,
+			CurrentLock.Callback<@Nullable Object, Throwable> statement) throws Throwable;
+
+	/** Claim for some leases, right before a commit that the fence has not checked. */
+	void claimBeforeCommit(Connection connection, List<ManagedLease> leases);
+
+	/** Check an auto-commit query. */
+	void checkRead(LockLease lease, Connection connection);
+
+	void report(Report report);
+
+}

@@ -1,0 +1,124 @@
+package org.lockspring.jdbc.internal.fence;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+
+import javax.sql.DataSource;
+
+import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Report;
+import org.lockspring.internal.report.Reporter;
+import org.lockspring.jdbc.internal.ConnectionRules;
+import org.lockspring.jdbc.internal.FencedConnection;
+import org.lockspring.jdbc.internal.ForeignTransactions;
+import org.lockspring.jdbc.internal.ReplicaReads;
+import org.lockspring.transaction.internal.TransactionGuard;
+import org.lockspring.transaction.internal.TransactionState;
+import org.lockspring.transaction.internal.fence.TransactionFence;
+
+import org.springframework.jdbc.UncategorizedSQLException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Fences the writes of one data source that no transaction manager commits.
+ *
+ * @param dataSource the bean, as guards and transaction managers have it
+ */
+public record WriteFence(DataSource dataSource, TransactionFence fence, FencingGuards guards, ReplicaReads replicas,
+		Reporter reporter) implements ConnectionRules {
+
+	@Override
+	public boolean hasGuards() {
+		return !this.guards.current().isEmpty();
+	}
+
+	@Override
+	public @Nullable Object runFenced(Connection connection, boolean atomic,
+			CurrentLock.Callback<@Nullable Object, Throwable> statement) throws Throwable {
+		// A database that keeps the first claim aborts its transaction after an error
+		BooleanSupplier survivesError = () -> !atomic && this.guards.current()
+			.stream()
+			.filter(FencingGuard::joinsCurrentTransaction)
+			.noneMatch(FencingGuard::keepsFirstClaim);
+		try {
+			return new StatementTransaction(this.dataSource, connection, this.fence::register).run(statement,
+					survivesError);
+		}
+		catch (RuntimeException ex) {
+			CurrentLock.leases().forEach((lease) -> noteRefusal(ManagedLease.of(lease)));
+			throw ex;
+		}
+	}
+
+	/**
+	 * Spring only logs the exception of an after-commit listener. The caller has to learn
+	 * of it from the lease, whose work is no longer one fenced transaction.
+	 */
+	private static void noteRefusal(ManagedLease lease) {
+		if (lease.commits() > 0) {
+			lease.committed(false);
+		}
+	}
+
+	@Override
+	public void claimBeforeCommit(Connection connection, List<ManagedLease> leases) {
+		// In the order of all other transactions
+		List<ManagedLease> sorted = leases.stream().sorted(Comparator.comparing(LockLease::name)).toList();
+		sorted.forEach((lease) -> claim(connection, lease));
+		sorted.forEach((lease) -> lease.committed(false));
+	}
+
+	private void claim(Connection connection, ManagedLease lease) {
+		for (FencingGuard guard : this.fence.guards(lease).toList()) {
+			if (TransactionGuard.of(guard) instanceof JdbcGuard database && database.guards(this.dataSource)) {
+				lease.useToken();
+				try {
+					if (!this.fence.isCoveredByAnother(guard, lease, isBound(connection))) {
+						database.claimOn(connection, lease.name(), Objects.requireNonNull(lease.comparedToken()));
+					}
+					return;
+				}
+				catch (RuntimeException ex) {
+					noteRefusal(lease);
+					if (ex instanceof StaleFencingTokenException || TransactionState.current().status().isEmpty()) {
+						lease.lose(ex);
+					}
+					throw ex;
+				}
+			}
+		}
+		report(ForeignTransactions.writesUnder(lease));
+	}
+
+	/** Return whether the connection is that of the thread's transaction. */
+	private boolean isBound(Connection connection) {
+		try {
+			return TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder bound
+					&& bound.getConnectionHandle() != null && FencedConnection.isSame(bound.getConnection(), connection);
+		}
+		catch (SQLException ex) {
+			throw new UncategorizedSQLException("Inspect the open transaction", null, ex);
+		}
+	}
+
+	@Override
+	public void checkRead(LockLease lease, Connection connection) {
+		this.replicas.check(lease, connection);
+	}
+
+	@Override
+	public void report(Report report) {
+		this.reporter.report(report);
+	}
+
+}

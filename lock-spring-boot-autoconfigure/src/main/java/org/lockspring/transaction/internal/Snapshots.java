@@ -1,0 +1,42 @@
+package org.lockspring.transaction.internal;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+
+import org.lockspring.LockLease;
+
+/** The snapshot of a connection's transaction, as the library's wrapper has seen it. */
+public interface Snapshots {
+
+	/** Return those of a connection; empty unless it is observed. */
+	static Optional<Snapshots> of(Connection connection) {
+		try {
+			return connection.isWrapperFor(Snapshots.class) ? Optional.of(connection.unwrap(Snapshots.class))
+					: Optional.empty();
+		}
+		catch (SQLException ex) {
+			return Optional.empty(); // it is closed
+		}
+	}
+
+	/**
+	 * Return an {@code EFFICIENCY} lease whose last holder may have committed after the
+	 * snapshot was taken. Only then may the server be asked, once in a transaction.
+	 */
+	Optional<LockLease> findNewer(List<? extends LockLease> leases);
+
+	/** Run queries of the library, which may read an older snapshot. */
+	void readAnyway(Runnable queries);
+
+	/**
+	 * Leave a check that would take the snapshot to the first statement that can take it
+	 * anyway. That statement fails unless the check passes.
+	 */
+	void checkBeforeQuery(Runnable check);
+
+	/** Return whether the transaction has run no query, and nothing unknown. */
+	boolean hasOnlyWritten();
+
+}

@@ -1,0 +1,274 @@
+package org.lockspring.autoconfigure.internal.jdbc;
+
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+import javax.sql.DataSource;
+
+import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.pool.HikariProxyConnection;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockLease;
+import org.lockspring.LockMode;
+import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.LockRequest;
+import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.fencing.FencingGuard;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.jdbc.internal.FencedDataSource;
+import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.PostgresServer;
+import org.lockspring.testing.UsesServer;
+
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanDefinitionHolder;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.JdbcTemplateAutoConfiguration;
+import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.context.support.SimpleThreadScope;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
+import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.support.GeneratedKeyHolder;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
+import org.springframework.transaction.support.TransactionTemplate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
+
+@UsesServer({ "h2", "postgresql" })
+@ExtendWith(OutputCaptureExtension.class)
+class DataSourceFencingTests {
+
+	private static final LockRequest REQUEST = LockRequest.of("k").withMode(LockMode.CORRECTNESS);
+
+	private final ApplicationContextRunner runner = new ApplicationContextRunner()
+		.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
+				DataSourceTransactionManagerAutoConfiguration.class, JdbcTemplateAutoConfiguration.class,
+				TransactionAutoConfiguration.class, LockAutoConfiguration.class, LockFencingAutoConfiguration.class))
+		.withPropertyValues(LongTtl.PROPERTY, "lock.wait-time=0");
+
+	@Test
+	void withoutTheWrapperTheFirstCallIsReported(CapturedOutput output) {
+		this.runner.withPropertyValues("lock.fencing.jdbc.auto-commit=false").run((context) -> {
+			assertThat(context.getBean(DataSource.class)).isExactlyInstanceOf(HikariDataSource.class);
+			JdbcTemplate jdbc = table(context);
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			locks.execute(REQUEST.withCaller("Stock#fenced"), (lease) -> context.getBean(TransactionTemplate.class)
+				.execute((status) -> jdbc.update("DELETE FROM item")));
+			locks.execute(REQUEST.withCaller("Stock#bare").withWaitTime(Duration.ofMinutes(1)),
+					(lease) -> jdbc.update("DELETE FROM item"));
+			assertThat(output).containsOnlyOnce("Stock#bare: it has mode = CORRECTNESS").doesNotContain("Stock#fenced");
+		});
+	}
+
+	@Test
+	void everyKindOfStaleWriteIsRefused() {
+		onPostgres().run((context) -> {
+			JdbcTemplate jdbc = table(context);
+			List<Runnable> writes = List.of(() -> jdbc.execute("delete from item"),
+					() -> jdbc.update("/* note */ -- note\n UPDATE item SET id = ?", 9),
+					() -> jdbc.queryForList("WITH gone AS (DELETE FROM item RETURNING id) SELECT id FROM gone"),
+					() -> jdbc.batchUpdate("INSERT INTO item VALUES (8)", "INSERT INTO item VALUES (9)"), () -> jdbc
+						.batchUpdate("INSERT INTO item VALUES (?)", List.of(new Object[] { 8 }, new Object[] { 9 })));
+			for (Runnable write : writes) {
+				try (LockLease lease = context.getBean(LockTemplate.class)
+					.acquire(LockRequest.of("k" + writes.indexOf(write)).withMode(LockMode.CORRECTNESS))) {
+					context.getBean(FencingGuard.class)
+						.claim(lease.name(), new FencingToken(lease.fencingToken().value() + 1));
+					assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(write::run);
+					assertThat(jdbc.queryForList("SELECT id FROM item", Integer.class)).containsExactly(1);
+				}
+			}
+		});
+	}
+
+	@Test
+	void statementsKeepTheirResultsAndErrors(CapturedOutput output) {
+		onPostgres().run((context) -> {
+			JdbcTemplate jdbc = table(context);
+			jdbc.setFetchSize(1);
+			context.getBean(LockTemplate.class).execute(REQUEST, (lease) -> {
+				GeneratedKeyHolder key = new GeneratedKeyHolder();
+				JdbcClient.create(jdbc).sql("INSERT INTO item DEFAULT VALUES").update(key);
+				assertThat(key.getKey()).isEqualTo(2);
+				assertThatExceptionOfType(DuplicateKeyException.class)
+					.isThrownBy(() -> jdbc.update("INSERT INTO item VALUES (1)"));
+				assertThat(jdbc.queryForList("DELETE FROM item RETURNING id", Integer.class))
+					.containsExactlyInAnyOrder(1, 2);
+				jdbc.execute("VACUUM item");
+				return true;
+			});
+			assertThat(jdbc.queryForList("SELECT id FROM item")).isEmpty();
+			assertThat(output).doesNotContain("has mode = CORRECTNESS", "Locks share the connections");
+		});
+	}
+
+	@Test
+	@Tag("extended")
+	void poolKeepsItsClassItsMetricsAndItsConnections() {
+		this.runner.run((context) -> {
+			HikariDataSource pool = context.getBean(HikariDataSource.class);
+			try (Connection connection = pool.getConnection()) {
+				assertThat(connection).as("without a lock").isInstanceOf(HikariProxyConnection.class);
+				assertThat(context.getBean(DataSourcePoolMetadataProvider.class)
+					.getDataSourcePoolMetadata(new LazyConnectionDataSourceProxy(pool))
+					.getActive()).isEqualTo(1);
+			}
+			assertThat(TransactionSynchronizationUtils.unwrapResourceIfNecessary(pool))
+				.isExactlyInstanceOf(HikariDataSource.class);
+			try (LockLease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("k"));
+					Connection connection = pool.getConnection()) {
+				assertThat(connection).as("under " + lease).isNotInstanceOf(HikariProxyConnection.class);
+				pool.evictConnection(connection);
+				await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
+			}
+		});
+	}
+
+	@ParameterizedTest
+	@Tag("extended")
+	@ValueSource(strings = { "router", "lazy", "aware", "refreshed", "decorated" })
+	void writeIsFencedBehind(String wrapper) {
+		this.runner.withBean("pool", DataSource.class, DataSourceFencingTests::database)
+			.withInitializer((created) -> register((GenericApplicationContext) created, wrapper))
+			.withPropertyValues("lock.tables.initialize=always", "lock.correctness.backend=memory")
+			.run((context) -> {
+				JdbcTemplate jdbc = table(context);
+				try (LockLease lease = context.getBean(LockTemplate.class).acquire(REQUEST)) {
+					jdbc.update("UPDATE item SET id = 2");
+					context.getBean(TransactionTemplate.class)
+						.executeWithoutResult((status) -> jdbc.update("UPDATE item SET id = id + 1"));
+					context.getBean(FencingGuard.class).claim(lease.name(), new FencingToken(Long.MAX_VALUE / 2));
+					assertThatException().isThrownBy(() -> jdbc.update("DELETE FROM item"))
+						.isInstanceOfAny(StaleFencingTokenException.class, LockOutcomeUnknownException.class);
+				}
+				catch (LockOutcomeUnknownException ex) {
+					// The release reports the loss too
+				}
+				assertThat(jdbc.queryForList("SELECT id FROM item", Integer.class)).containsExactly(3);
+			});
+	}
+
+	private static void register(GenericApplicationContext context, String wrapper) {
+		Supplier<DataSource> pool = () -> context.getBean("pool", DataSource.class);
+		RootBeanDefinition main = new RootBeanDefinition(DataSource.class, () -> switch (wrapper) {
+			case "router" -> {
+				AbstractRoutingDataSource router = new AbstractRoutingDataSource() {
+					@Override
+					protected Object determineCurrentLookupKey() {
+						return "tenant";
+					}
+				};
+				router.setTargetDataSources(Map.of("tenant", pool.get()));
+				yield router;
+			}
+			case "lazy" -> new LazyConnectionDataSourceProxy(pool.get());
+			case "aware" -> new TransactionAwareDataSourceProxy(database());
+			default -> database();
+		});
+		main.setPrimary(true);
+		BeanDefinitionHolder holder = new BeanDefinitionHolder(main, "main");
+		if (wrapper.equals("refreshed")) {
+			context.getBeanFactory().registerScope("refresh", new SimpleThreadScope());
+			main.setScope("refresh");
+			holder = ScopedProxyUtils.createScopedProxy(holder, context, false);
+		}
+		context.registerBeanDefinition("main", holder.getBeanDefinition());
+		if (wrapper.equals("decorated")) {
+			context.addBeanFactoryPostProcessor((beans) -> context.registerBean(Decorator.class));
+		}
+	}
+
+	@Test
+	@Tag("extended")
+	void writeToASecondDatabaseIsRefused() {
+		this.runner.withBean("main", DataSource.class, DataSourceFencingTests::database, (bean) -> bean.setPrimary(true))
+			.withBean("other", DataSource.class, DataSourceFencingTests::database)
+			.run((context) -> {
+				JdbcTemplate other = new JdbcTemplate(context.getBean("other", DataSource.class));
+				other.execute("CREATE TABLE item (id INT)");
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> context.getBean(LockTemplate.class)
+						.execute(REQUEST, (lease) -> other.update("INSERT INTO item VALUES (1)")))
+					.withMessageContaining("no fencing guard watches");
+				assertThat(other.queryForList("SELECT id FROM item")).isEmpty();
+			});
+	}
+
+	@Test
+	@Tag("extended")
+	void finalClassIsOnlyReplacedOnRequest() {
+		ApplicationContextRunner closed = this.runner.withBean(DataSource.class, () -> new Final(database()));
+		closed.run((context) -> assertThat(context.getBean(DataSource.class)).isInstanceOf(Final.class));
+		closed.withPropertyValues("lock.fencing.jdbc.auto-commit=true")
+			.run((context) -> assertThat(context.getBean(DataSource.class)).isInstanceOf(FencedDataSource.class));
+	}
+
+	private static DataSource database() {
+		return new EmbeddedDatabaseBuilder().setType(EmbeddedDatabaseType.H2).generateUniqueName(true).build();
+	}
+
+	private ApplicationContextRunner onPostgres() {
+		return this.runner.withBean(DataSource.class, () -> {
+			HikariDataSource pool = new HikariDataSource();
+			pool.setDataSource(PostgresServer.freshDatabase());
+			return pool;
+		}).withPropertyValues("lock.tables.initialize=always");
+	}
+
+	private static JdbcTemplate table(BeanFactory context) {
+		JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+		jdbc.execute("CREATE TABLE item (id INT GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY)");
+		jdbc.update("INSERT INTO item DEFAULT VALUES");
+		return jdbc;
+	}
+
+	static final class Final extends DelegatingDataSource {
+
+		Final(DataSource target) {
+			super(target);
+		}
+
+	}
+
+	/** Wraps the bean after the library has, as a tracing starter may. */
+	static class Decorator implements BeanPostProcessor {
+
+		@Override
+		public Object postProcessAfterInitialization(Object bean, String name) {
+			return name.equals("main") ? new DelegatingDataSource((DataSource) bean) : bean;
+		}
+
+	}
+
+}
