@@ -37,7 +37,7 @@ final class Journal {
 
 		DEFAULTS, NO_AUTO_COMMIT,
 
-		/** Guards for Redis, a second database, and auto-commit statements. */
+		/** Guards for Redis and a second database. */
 		ALL_GUARDS
 
 	}
@@ -228,11 +228,17 @@ final class Journal {
 	/** Exclude what docs/limits.md lists as unprotected. */
 	private static boolean isProtected(Program<Step> program) {
 		return Stream
-			.of(program.has(Mode.EFFICIENCY, Backend.DISABLED, Start.BUSY, Start.SKIPPED),
+			.of(program.has(Backend.DISABLED, Start.BUSY, Start.SKIPPED),
+					program.has(Mode.EFFICIENCY) && !onlyFollowsRival(program),
 					program.before().contains(Step.WRITE) || program.after().contains(Step.WRITE),
-					program.has(Step.STATEMENT) && !program.has(Setup.ALL_GUARDS),
 					program.has(Backend.TRANSACTION) && program.has(Step.RIVAL_NEW), writesWithoutCommit(program))
 			.noneMatch(Boolean::booleanValue);
+	}
+
+	/** Return whether the lock is never lost, so that only a snapshot can be old. */
+	private static boolean onlyFollowsRival(Program<Step> program) {
+		return program.has(Outer.OUTER) && !program.has(Backend.TRANSACTION, Entry.WITH, Step.LOSE, Step.REVOKE,
+				Step.RIVAL_NEW, Start.OVERTAKEN, Step.WRITE_SECOND);
 	}
 
 	/**

@@ -47,11 +47,13 @@ final class JournalInstance implements AutoCloseable {
 			.properties("spring.data.redis.port=" + RedisServer.shared().port(), "lock.wait-time=0",
 					"spring.datasource.hikari.auto-commit=" + (setup != Setup.NO_AUTO_COMMIT),
 					"spring.jpa.hibernate.ddl-auto=none",
-					"lock.fencing.jdbc.auto-commit=" + (setup == Setup.ALL_GUARDS),
+					
 					"lock.efficiency.backend=" + ((backend == Backend.JDBC) ? "jdbc" : "redis"),
 					(backend == Backend.DISABLED) ? "lock.enabled=false"
 							: "lock.correctness.backend=" + backend.name().toLowerCase(Locale.ROOT))
-			.properties(properties.toArray(String[]::new));
+			.properties(properties.toArray(String[]::new))
+			// All programs of a backend share one key, whatever their mode
+			.properties("lock.on-mistake=fail", "lock.intended.key-in-two-stores=*");
 		if (jpa) {
 			application.sources(JournalApplication.Jpa.class);
 		}

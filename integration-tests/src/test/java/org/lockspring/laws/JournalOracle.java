@@ -28,6 +28,12 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 
 	Verdict verdict() {
 		Verdict strict = strictVerdict();
+		if (strict.violated() && isRefusedForItsSnapshot()) {
+			return Verdict.holds("refused: query on an old snapshot");
+		}
+		if (strict.violated() && onlyReadsOldEntity()) {
+			return Verdict.holds("limit: an unchanged entity from an old snapshot");
+		}
 		if (strict.violated() && isOnlyFresher()) {
 			return Verdict.holds("limit: fresher than without the lock");
 		}
@@ -44,6 +50,27 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 			return Verdict.holds("limit: snapshot outside a transaction");
 		}
 		return (strict.violated() && readsOldH2Snapshot()) ? Verdict.holds("limit: H2 keeps an old snapshot") : strict;
+	}
+
+	/** Return whether an EFFICIENCY lock can begin after InnoDB has taken a snapshot. */
+	private boolean mayFollowSnapshot() {
+		return this.database.isInnoDb() && this.program.has(Level.DEFAULT, Level.REPEATABLE_READ)
+				&& this.program.has(Mode.EFFICIENCY)
+				&& (this.program.before().contains(Step.READ) || this.program.before().contains(Step.WRITE))
+				&& (!this.program.has(Outer.NOTHING) || this.program.has(Setup.NO_AUTO_COMMIT));
+	}
+
+	private boolean isRefusedForItsSnapshot() {
+		return mayFollowSnapshot() && isSerial(false)
+				&& Stream.<Throwable>iterate(this.locked.failure, Objects::nonNull, Throwable::getCause)
+					.anyMatch((cause) -> cause instanceof InvalidLockDefinitionException
+							&& cause.getMessage().contains("lock.intended.old-snapshot"));
+	}
+
+	/** The persistence context answers without a query. */
+	private boolean onlyReadsOldEntity() {
+		return mayFollowSnapshot() && Journal.usesJpa(this.program) && this.program.under().contains(Step.READ)
+				&& !this.locked.earlierRivals.isEmpty() && isSerial(false);
 	}
 
 	/**

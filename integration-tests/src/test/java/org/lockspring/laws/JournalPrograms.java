@@ -64,7 +64,9 @@ final class JournalPrograms implements ProgramFamily<Step> {
 		// change
 		boolean changesLevel = this.database == Database.POSTGRESQL && program.has(Access.OPEN_IN_VIEW)
 				&& program.has(Setup.NO_AUTO_COMMIT) && program.has(Step.READ) && !program.has(Level.DEFAULT);
-		return Journal.isValid(program) && !changesLevel;
+		// Other databases refuse a lost update themselves, but allow a stale read
+		boolean unchecked = !this.database.isInnoDb() && program.has(Journal.Mode.EFFICIENCY) && Journal.isContended(program);
+		return Journal.isValid(program) && !changesLevel && !unchecked;
 	}
 
 	@Override
