@@ -18,8 +18,7 @@ import org.hibernate.dialect.MySQLDialect;
 import org.hibernate.dialect.PostgreSQLDialect;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.exception.LockAcquisitionException;
-
-import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.lockspring.transaction.internal.TransactionState;
 
 /**
  * Keeps a failed read from aborting the caller's transaction, as it would on PostgreSQL.
@@ -80,7 +79,7 @@ final class AbortGuard implements AutoCloseable {
 
 	private boolean mayHaveLostWrites(Throwable failure) {
 		if (this.active) {
-			return !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+			return !TransactionState.current().isReadOnly();
 		}
 		if (this.session.getJdbcServices().getDialect() instanceof MySQLDialect && causes(failure)
 			.anyMatch((cause) -> cause instanceof SQLException sql && sql.getErrorCode() == LOCK_WAIT_TIMEOUT)) {

@@ -5,11 +5,11 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Finds out whether the code that has joined a transaction declares itself read-only. The
@@ -33,7 +33,7 @@ final class ReadOnlyJoins {
 		TransactionStatus status = (this.readers.size() < this.joins) ? currentStatus() : null;
 		// A read-only physical transaction belongs to another manager
 		if (status != null && status.isReadOnly() && status.hasTransaction() && !status.equals(this.caller)
-				&& !TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+				&& !TransactionState.current().isReadOnly()) {
 			this.readers.add(status);
 		}
 		return this.readers.size() == this.joins;

@@ -204,7 +204,16 @@ public final class TransactionState {
 
 	/** Return whether the thread has an open transaction that is not read-only. */
 	public boolean canWrite() {
-		return isOpen() && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+		return isOpen() && !isReadOnly();
+	}
+
+	/**
+	 * Return whether the current transaction is read-only. Under a lock, Spring's flag
+	 * may have been cleared, so that a router chooses the primary database.
+	 */
+	public boolean isReadOnly() {
+		return TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+				|| (innermostIs(TrackedTransaction::isReadOnly) && active().isPresent());
 	}
 
 	/**
