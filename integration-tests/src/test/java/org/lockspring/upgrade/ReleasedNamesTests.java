@@ -42,6 +42,7 @@ class ReleasedNamesTests {
 		// The changelog has the upgrade steps for these defaults
 		released
 			.putAll(Map.of("lock.on-mistake", "fail", "lock.redis.fence-retention", "1h", "lock.renewal.max-hold", ""));
+		released.put("lock.fencing.mongodb.enabled", "true");
 		assertThat(released).containsEntry("lock.ttl", "30s");
 		assertThat(defaults(Release.CURRENT, REMOVED.negate())).containsAllEntriesOf(released);
 	}

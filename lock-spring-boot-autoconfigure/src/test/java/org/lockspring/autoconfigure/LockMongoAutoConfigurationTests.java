@@ -16,7 +16,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
-import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.DistributedLock;
@@ -52,6 +51,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -73,8 +73,6 @@ class LockMongoAutoConfigurationTests {
 
 	private static final LockRequest REQUEST = LockRequest.of("account").withMode(LockMode.CORRECTNESS);
 
-	private static final String ENABLED = "lock.fencing.mongodb.enabled=true";
-
 	private final MemoryLockBackend store = new MemoryLockBackend();
 
 	private final MongoDatabaseFactory database = MongoServer.shared().newDatabase();
@@ -94,11 +92,31 @@ class LockMongoAutoConfigurationTests {
 		.withBean(Bank.class);
 
 	@Test
-	void stalledHolderOverwritesDataUnlessThePropertyIsSet(CapturedOutput output) {
-		withTwo(this.runner, (older, newer) -> assertThatExceptionOfType(LockOutcomeUnknownException.class)
-			.isThrownBy(() -> stallBetweenReadAndTransaction(older, newer)));
-		assertThat(balance()).isEqualTo(1);
-		assertThat(output).contains("no fencing guard watches");
+	void transactionWithoutTheGuardIsRefused() {
+		this.mongo.insert(new Account("a", 0));
+		DriverManagerDataSource sql = h2(UUID.randomUUID().toString());
+		ApplicationContextRunner unguarded = this.runner.withPropertyValues("lock.fencing.mongodb.enabled=false");
+		unguarded.run((context) -> assertRefused(() -> context.getBean(Bank.class).deposit(1)));
+		unguarded.withBean(DriverManagerDataSource.class, () -> sql)
+			.withBean(TransactionTemplate.class, () -> new TransactionTemplate(new JdbcTransactionManager(sql)))
+			.run((context) -> assertRefused(() -> new Application(context).locked(() -> context
+				.getBean(TransactionTemplate.class)
+				.executeWithoutResult((status) -> context.getBean(Bank.class).deposit(1)))));
+		assertThat(balance()).isZero();
+		assertThat(this.mongo.collectionExists("lock_fence")).isFalse();
+	}
+
+	private static void assertRefused(Runnable call) {
+		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(call::run)
+			.withMessageContaining("no fencing guard watches");
+	}
+
+	@Test
+	void applicationWithoutAManagerOrWithoutCorrectnessLeavesMongoDbAlone() {
+		ApplicationContextRunner application = this.withoutDatabase.withBean(MongoDatabaseFactory.class,
+				() -> MongoServer.shared().connect(this.database));
+		application.run((context) -> context.getBean(LockTemplate.class).acquire(REQUEST).close());
+		application.withUserConfiguration(MongoTransactions.class).run((context) -> assertThat(context).hasNotFailed());
 		assertThat(this.mongo.collectionExists("lock_fence")).isFalse();
 	}
 
@@ -112,7 +130,7 @@ class LockMongoAutoConfigurationTests {
 
 	@Test
 	void methodThatDoesNotJoinLeavesNoClaimInItsCallersTransaction() {
-		withTwo(this.runner.withPropertyValues(ENABLED, "lock.fencing.claim-timeout=10s")
+		withTwo(this.runner.withPropertyValues("lock.fencing.claim-timeout=10s")
 			.withUserConfiguration(Warehouse.class), (application, unused) -> application.transaction(() -> {
 				application.bank().write(1);
 				application.beans().getBean(Warehouse.class).take();
@@ -221,7 +239,7 @@ class LockMongoAutoConfigurationTests {
 			.withBean(TransactionTemplate.class, () -> new TransactionTemplate(new JdbcTransactionManager(sql)))
 			.withBean(ConnectionFactory.class, () -> ConnectionFactories.get("r2dbc:h2:mem://sa@/" + name))
 			.withUserConfiguration(RedisGuard.class)
-			.withPropertyValues(ENABLED, "spring.data.redis.port=" + RedisServer.shared().port(),
+			.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port(),
 					"lock.namespace=" + UUID.randomUUID())
 			.run((context) -> {
 				for (Class<?> guard : List.of(MongoFencingGuard.class, JdbcFencingGuard.class, RedisFencingGuard.class,
@@ -244,8 +262,9 @@ class LockMongoAutoConfigurationTests {
 		this.withoutDatabase.withBean(MongoDatabaseFactory.class, () -> MongoServer.shared().connect(this.database))
 			.withBean(DriverManagerDataSource.class, () -> sql)
 			.withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
-			.withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(sql))
-			.withPropertyValues(ENABLED, "lock.correctness.backend=transaction")
+			.withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(sql), (bean) -> bean.setPrimary(true))
+			.withBean(MongoTransactionManager.class, () -> new MongoTransactionManager(this.database))
+			.withPropertyValues("lock.correctness.backend=transaction")
 			.run((context) -> assertThat(context).hasSingleBean(MongoFencingGuard.class)
 				.hasBean("distributedLockSenderOnlyGuard"));
 	}
@@ -257,18 +276,21 @@ class LockMongoAutoConfigurationTests {
 	@Test
 	void localLocksHaveNoGuard() {
 		this.runner.withConfiguration(AutoConfigurations.of(LocalLockAutoConfiguration.class))
-			.withPropertyValues(ENABLED, "lock.enabled=false")
+			.withPropertyValues("lock.enabled=false")
 			.run((context) -> assertThat(context).hasNotFailed().doesNotHaveBean(MongoFencingGuard.class));
 	}
 
 	@Test
-	void standaloneServerStopsTheStart() {
+	void standaloneServerRefusesOnlyTransactions() {
 		try (MongoServer standalone = MongoServer.startStandalone()) {
 			this.withoutDatabase.withBean(MongoDatabaseFactory.class, standalone::newDatabase)
-				.withPropertyValues(ENABLED)
-				.run((context) -> assertThat(
-						new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure()).getAction())
-					.contains("replica set", "FencedDocuments"));
+				.withUserConfiguration(MongoTransactions.class, Bank.class)
+				.run((context) -> {
+					context.getBean(LockTemplate.class).acquire(REQUEST).close();
+					assertThatExceptionOfType(InvalidLockDefinitionException.class)
+						.isThrownBy(() -> context.getBean(Bank.class).deposit(1))
+						.withMessageContainingAll("replica set", "FencedDocuments");
+				});
 		}
 	}
 
@@ -276,7 +298,7 @@ class LockMongoAutoConfigurationTests {
 	void serverThatIsDownDoesNotStopTheStart(CapturedOutput output) {
 		String nowhere = "mongodb://127.0.0.1:" + FreePorts.next() + "/test?serverSelectionTimeoutMS=100";
 		this.withoutDatabase.withBean(MongoDatabaseFactory.class, () -> new SimpleMongoClientDatabaseFactory(nowhere))
-			.withPropertyValues(ENABLED)
+			.withUserConfiguration(MongoTransactions.class, Bank.class)
 			.run((context) -> assertThatExceptionOfType(LockUnavailableException.class)
 				.isThrownBy(() -> context.getBean(LockTemplate.class).acquire(REQUEST))
 				.satisfies((ex) -> assertThat(ex.isRetryable()).isTrue()));
@@ -284,7 +306,7 @@ class LockMongoAutoConfigurationTests {
 	}
 
 	private void withTwo(BiConsumer<Application, Application> test) {
-		withTwo(this.runner.withPropertyValues(ENABLED), test);
+		withTwo(this.runner, test);
 	}
 
 	private void withTwo(ApplicationContextRunner application, BiConsumer<Application, Application> test) {
@@ -308,7 +330,7 @@ class LockMongoAutoConfigurationTests {
 		}
 
 		MongoTransactionManager manager() {
-			return this.beans.getBean(MongoTransactionManager.class);
+			return this.beans.getBean("transactionManager", MongoTransactionManager.class);
 		}
 
 		void locked(Runnable section) {
@@ -378,9 +400,10 @@ class LockMongoAutoConfigurationTests {
 	@Configuration(proxyBeanMethods = false)
 	static class MongoTransactions {
 
+		/** The declared type does not reveal MongoDB. */
 		@Bean
 		@Primary
-		MongoTransactionManager transactionManager(MongoDatabaseFactory database) {
+		PlatformTransactionManager transactionManager(MongoDatabaseFactory database) {
 			return new MongoTransactionManager(database);
 		}
 

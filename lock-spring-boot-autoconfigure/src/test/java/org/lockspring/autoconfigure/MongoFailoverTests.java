@@ -68,7 +68,7 @@ class MongoFailoverTests {
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(LockMongoAutoConfiguration.class, TransactionAutoConfiguration.class,
 				LockAutoConfiguration.class, LockFencingAutoConfiguration.class))
-		.withPropertyValues(LongTtl.PROPERTY, "lock.fencing.mongodb.enabled=true", "lock.wait-time=1m")
+		.withPropertyValues(LongTtl.PROPERTY, "lock.wait-time=1m")
 		.withBean(MongoDatabaseFactory.class, () -> new SimpleMongoClientDatabaseFactory(MongoServer.uri(this.members)))
 		.withUserConfiguration(LockMongoAutoConfigurationTests.MongoTransactions.class);
 
