@@ -30,6 +30,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.jta.JtaTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -82,6 +83,20 @@ class GapTests {
 		});
 	}
 
+	@Test
+	void fencedTransactionDoesNotExcuseAnUnguardedOneInsideIt() {
+		withSecondDatabase().run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			wallets.inTransaction(() -> inSecondDatabase(context, this::secondBalance));
+			assertRefused(() -> wallets.inTransaction(() -> inSecondDatabase(context, this::empty)),
+					"no fencing guard watches");
+			assertRefused(() -> new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+				.executeWithoutResult((status) -> inSecondDatabase(context, () -> wallets.withoutTransaction(this::empty))),
+					"no fencing guard watches");
+			assertThat(secondBalance()).isEqualTo(100);
+		});
+	}
+
 	@ParameterizedTest
 	@ValueSource(booleans = { false, true })
 	void guardOrDeclarationEndsTheReport(boolean guard) {
@@ -111,8 +126,10 @@ class GapTests {
 	void applicationWithoutAGuardMayFenceByHand() {
 		failing("memory").withPropertyValues("lock.fencing.jdbc.enabled=false").run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
-			wallets.inTransaction(() -> wallets.add(1));
+			wallets.inTransaction(() -> wallets.add(1, CurrentLock::fencingToken));
 			assertSuspected(context, "nothing checks their fencing tokens");
+			assertRefused(() -> wallets.inTransaction(() -> wallets.add(1)), "no fencing guard watches");
+			assertThat(wallets.balance()).isEqualTo(101);
 		});
 	}
 

@@ -1,5 +1,8 @@
 package org.lockspring.composition;
 
+import java.util.List;
+import java.util.function.Function;
+
 import javax.sql.DataSource;
 
 import jakarta.persistence.EntityManager;
@@ -10,9 +13,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
+import org.lockspring.core.LockTemplate;
+import org.lockspring.core.internal.hook.SubmissionRequests;
 import org.lockspring.testing.SqlServers;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -32,6 +40,8 @@ import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 @Tag("extended")
 @UsesServer("h2")
 class ReplicaReadTests {
+
+	private static final LockRequest REQUEST = LockRequest.of("bill");
 
 	private final DataSource primary = ThreadDataSources.database("fence");
 
@@ -95,31 +105,87 @@ class ReplicaReadTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void readThatCannotBeMovedIsRefusedAndTheRemedyWorks(boolean router) {
-		application(router ? new LazyConnectionDataSourceProxy(byReadOnlyFlag())
-				: lazy(ThreadDataSources.traced(this.primary)))
+	@CsvSource({ "true, false", "true, true", "false, false" })
+	void finderAndSaveLoseNoUpdateInEitherMode(boolean router, boolean jpa) {
+		withManager(application(router ? new LazyConnectionDataSourceProxy(byReadOnlyFlag()) : lazy(this.primary)), jpa)
 			.run((context) -> {
 				Wallets wallets = context.getBean(Wallets.class);
-				assertThatExceptionOfType(InvalidLockDefinitionException.class)
-					.isThrownBy(() -> wallets.withoutTransaction(() -> payOnce(wallets)))
-					.withMessageContainingAll("Wallets.reading", "reads from a replica", "@Transactional");
-				assertThat(wallets.balance()).isEqualTo(100);
-				wallets.inTransaction(() -> payOnce(wallets));
-				wallets.inTransaction(() -> payOnce(wallets));
-				assertThat(wallets.balance()).isEqualTo(90);
+				for (LockMode mode : List.of(LockMode.EFFICIENCY, LockMode.EFFICIENCY, LockMode.CORRECTNESS)) {
+					locked(context, REQUEST.withMode(mode), () -> {
+						int found = wallets.reading(wallets::balance);
+						context.getBean(TransactionTemplate.class)
+							.executeWithoutResult((status) -> wallets.add(found - 1 - wallets.balance()));
+					});
+				}
+				assertThat(wallets.balance()).isEqualTo(97);
+				assertThat(wallets.reading(wallets::balance)).as("without the lock").isEqualTo(100);
+				assertThat(Wallets.reports(context)).isEmpty();
 			});
 	}
 
 	@Test
-	void separateReadInsideTheTransactionIsReported() {
-		application(lazy(this.primary)).withPropertyValues("lock.on-mistake=warn").run((context) -> {
+	void readThatCannotBeMovedIsRefusedAndTheRemedyWorks() {
+		application(lazy(ThreadDataSources.traced(this.primary))).run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
-			TransactionTemplate separate = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
-			separate.setReadOnly(true);
-			separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-			wallets.inTransaction(() -> separate.execute((status) -> wallets.balance()));
-			assertThat(Wallets.reports(context)).singleElement().asString().contains("reads from a replica");
+			for (LockMode mode : LockMode.values()) {
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> locked(context, REQUEST.withMode(mode), () -> payOnce(wallets)))
+					.withMessageContainingAll("Wallets.reading", "reads from a replica", "@Transactional");
+			}
+			assertThat(wallets.balance()).isEqualTo(100);
+			wallets.inTransaction(() -> payOnce(wallets));
+			wallets.inTransaction(() -> payOnce(wallets));
+			assertThat(wallets.balance()).isEqualTo(90);
+		});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void separateReadIsMovedAndLeavesItsCallerAsItWas(boolean router) {
+		application(router ? new LazyConnectionDataSourceProxy(byReadOnlyFlag()) : lazy(this.primary))
+			.run((context) -> {
+				Wallets wallets = context.getBean(Wallets.class);
+				wallets.add(1);
+				TransactionTemplate separate = new TransactionTemplate(
+						context.getBean(PlatformTransactionManager.class));
+				separate.setReadOnly(true);
+				separate.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+				Runnable read = () -> assertThat(separate.<Integer>execute((status) -> wallets.balance()))
+					.isEqualTo(101);
+				wallets.inTransaction(read);
+				assertThat(wallets.<Integer>reading(() -> {
+					locked(context, REQUEST, read);
+					return wallets.balance();
+				})).as("after the lock").isEqualTo(100);
+			});
+	}
+
+	@Test
+	void movedTransactionIsStillReadOnlyForTheFence() {
+		application(new LazyConnectionDataSourceProxy(byReadOnlyFlag())).run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			locked(context, REQUEST, () -> wallets.reading(() -> {
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> wallets.withoutTransaction(wallets::balance))
+					.withMessageContaining("it is read-only");
+				return null;
+			}));
+			assertThat(new JdbcTemplate(this.primary).queryForList("SELECT token FROM lock_fence")).isEmpty();
+		});
+	}
+
+	@Test
+	void locksThatProtectNoDataLeaveTheirReadsOnTheReplica() {
+		application(new LazyConnectionDataSourceProxy(byReadOnlyFlag())).run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			wallets.add(1);
+			for (LockRequest request : List.of(LockRequest.of("exports").withPermits(2),
+					SubmissionRequests.of("Orders#place"))) {
+				Function<Integer, Runnable> finds = (balance) -> () -> locked(context, request,
+						() -> assertThat(wallets.reading(wallets::balance)).isEqualTo(balance));
+				finds.apply(100).run();
+				locked(context, REQUEST, finds.apply(101));
+			}
 		});
 	}
 
@@ -146,6 +212,13 @@ class ReplicaReadTests {
 			});
 	}
 
+	private static void locked(BeanFactory context, LockRequest request, Runnable work) {
+		context.getBean(LockTemplate.class).execute(request, (lease) -> {
+			work.run();
+			return true;
+		});
+	}
+
 	private static void payOnce(Wallets wallets) {
 		if (wallets.reading(wallets::balance) == 100) {
 			wallets.inTransaction(() -> wallets.add(-10));
@@ -169,9 +242,7 @@ class ReplicaReadTests {
 	}
 
 	private static ApplicationContextRunner application(DataSource dataSource) {
-		return Wallets.application("memory")
-			.withBean(DataSource.class, () -> dataSource)
-			.withPropertyValues("lock.on-mistake=fail");
+		return Wallets.application("memory").withBean(DataSource.class, () -> dataSource);
 	}
 
 }

@@ -117,6 +117,8 @@ public enum PrivateMember {
 	RABBIT_EXCEPTION_STRATEGY(movedClass("org.springframework.amqp.listener.ConditionalRejectingErrorHandler",
 			"org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler"), "exceptionStrategy"),
 
+	MONGO_RESOURCE("org.springframework.data.mongodb.MongoTransactionManager$MongoTransactionObject", "resourceHolder"),
+
 	MONGO_SESSION("org.springframework.data.mongodb.MongoResourceHolder", "session");
 
 	private final String owner;

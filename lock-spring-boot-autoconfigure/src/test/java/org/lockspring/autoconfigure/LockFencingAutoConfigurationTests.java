@@ -50,6 +50,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -177,19 +178,21 @@ class LockFencingAutoConfigurationTests {
 	}
 
 	@Test
-	void severalDataSourcesWithoutAPrimaryOneAreNotGuarded(CapturedOutput output) {
+	void severalDataSourcesWithoutAPrimaryOneAreNotGuarded() {
 		this.withTransactions.withUserConfiguration(TwoDataSources.class, FirstTransactionManager.class)
 			.run((context) -> {
 				assertThat(context).hasNotFailed().doesNotHaveBean(FencingGuard.class);
 				TransactionTemplate transaction = new TransactionTemplate(
 						context.getBean(PlatformTransactionManager.class));
-				for (int i = 0; i < 2; i++) {
-					context.getBean(LockTemplate.class)
-						.execute(REQUEST, (lease) -> transaction.execute((status) -> "ran"));
-				}
+				JdbcTemplate jdbc = new JdbcTemplate(
+						((DataSourceTransactionManager) transaction.getTransactionManager()).getDataSource());
+				jdbc.execute("CREATE TABLE unguarded (id INT)");
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> context.getBean(LockTemplate.class)
+						.execute(REQUEST,
+								(lease) -> transaction.execute((status) -> jdbc.update("INSERT INTO unguarded VALUES (1)"))))
+					.withMessageContainingAll("no fencing guard watches its data", "lock.fencing.jdbc.data-source");
 			});
-		assertThat(output.toString().split("no fencing guard watches its data", -1)).hasSize(2);
-		assertThat(output).contains("lock.fencing.jdbc.data-source");
 	}
 
 	@Test

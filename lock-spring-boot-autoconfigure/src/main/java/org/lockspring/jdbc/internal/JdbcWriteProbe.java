@@ -8,6 +8,7 @@ import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -25,7 +26,6 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.JdbcTransactionObjectSupport;
 import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.support.DefaultTransactionStatus;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Probes JDBC and JPA transactions. In doubt, a transaction has written. */
 public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe {
@@ -33,17 +33,29 @@ public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe 
 	private static final Log logger = LogFactory.getLog(JdbcWriteProbe.class);
 
 	@Override
-	public BooleanSupplier watch(TransactionStatus transaction) {
-		if (!(transaction instanceof DefaultTransactionStatus status)
-				|| !(status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc)
-				|| !jdbc.hasConnectionHolder()) {
+	public Optional<Object> resource(TransactionStatus transaction) {
+		return jdbc(transaction).map(JdbcTransactionObjectSupport::getConnectionHolder);
+	}
+
+	private static Optional<JdbcTransactionObjectSupport> jdbc(TransactionStatus transaction) {
+		return (transaction instanceof DefaultTransactionStatus status
+				&& status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc && jdbc.hasConnectionHolder())
+						? Optional.of(jdbc) : Optional.empty();
+	}
+
+	@Override
+	public BooleanSupplier watch(TransactionStatus status) {
+		JdbcTransactionObjectSupport jdbc = jdbc(status).orElse(null);
+		if (jdbc == null) {
 			return () -> true;
 		}
 		ConnectionHolder holder = jdbc.getConnectionHolder();
+		Optional<DataSource> dataSource = ReplicaReads.dataSourceOf(holder);
 		boolean plain = jdbc.getClass().getPackage().equals(ConnectionHolder.class.getPackage());
 		// A first query could connect before the application has chosen its tenant
-		boolean connected = plain && ReplicaReads.lazyProxyOf(holder) == null;
-		List<String> before = (connected || !isRouted(holder)) ? query(holder, SqlText.WRITE_COUNTERS) : List.of();
+		boolean connected = plain && dataSource.flatMap(ReplicaReads::lazyProxyOf).isEmpty();
+		List<String> before = (connected || dataSource.filter(Routing::isPossible).isEmpty())
+				? query(holder, SqlText.WRITE_COUNTERS) : List.of();
 		return () -> {
 			if (!plain && !status.isRollbackOnly()) {
 				status.flush();
@@ -62,14 +74,6 @@ public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe 
 		catch (SQLException | RuntimeException ex) {
 			return LostTransactions.isDisconnection(ex);
 		}
-	}
-
-	private static boolean isRouted(ConnectionHolder holder) {
-		return TransactionSynchronizationManager.getResourceMap()
-			.entrySet()
-			.stream()
-			.anyMatch((bound) -> holder.equals(bound.getValue()) && bound.getKey() instanceof DataSource dataSource
-					&& Routing.isPossible(dataSource));
 	}
 
 	/** Return the last column of each row; nothing if the query is missing or fails. */

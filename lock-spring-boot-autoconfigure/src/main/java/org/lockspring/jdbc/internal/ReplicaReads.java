@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
+import org.lockspring.core.internal.hook.DataLocks;
 import org.lockspring.internal.Memo;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.report.Reporter;
@@ -21,9 +22,11 @@ import org.lockspring.internal.report.Risk;
 import org.lockspring.sql.LockTables;
 import org.lockspring.transaction.internal.OwnCallback;
 import org.lockspring.transaction.internal.TransactionReports;
+import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.InfrastructureProxy;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -36,9 +39,9 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Keeps the read-only transactions under a CORRECTNESS lock off read replicas, which may
- * lack the commit of the last holder. If that is not possible, it reports them before
- * their result is used.
+ * Keeps the read-only transactions under a lock off read replicas, which may lack the
+ * commit of the last holder. A read that cannot be moved is refused before its result is
+ * used.
  */
 public final class ReplicaReads implements TransactionExecutionListener, AopInfrastructureBean {
 
@@ -55,8 +58,8 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 	@Override
 	public void afterBegin(TransactionExecution transaction, @Nullable Throwable beginFailure) {
-		if (beginFailure == null) {
-			reading(transaction).filter(Reading::canUsePrimary).ifPresent(Reading::usePrimary);
+		if (beginFailure == null && transaction.isReadOnly()) {
+			reading(transaction).ifPresent(Reading::usePrimary);
 		}
 	}
 
@@ -66,15 +69,22 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 	 */
 	@Override
 	public void beforeCommit(TransactionExecution transaction) {
-		reading(transaction).ifPresent((reading) -> check(reading.lease(),
-				() -> reading.isRoutedToReplica() || this.servers.isReplica(reading.holder().getConnection())));
+		reading(transaction).filter(Reading::mayUseReplica)
+			.ifPresent((reading) -> check(reading.lease(), () -> reading.staysOnReadOnlyDataSource()
+					|| this.servers.isReplica(reading.holder().getConnection(), transaction.isReadOnly())));
 	}
 
-	/** Check the connection of an auto-commit statement. */
+	/**
+	 * Check the connection of a query that no transaction under the lock covers: one in
+	 * auto-commit mode, or in a read-only transaction that is older than the lock.
+	 * @param lease a lease of the thread. If it needs no fresh data, another one may
+	 */
 	public void check(LockLease lease, Connection connection) {
-		if (!isIntended(lease)) {
-			check(lease, () -> this.servers.isReplica(connection));
-		}
+		Optional.of(lease)
+			.filter(this::needsPrimary)
+			.or(this::currentLease)
+			.ifPresent((reader) -> check(reader,
+					() -> this.servers.isReplica(connection, TransactionState.current().isReadOnly())));
 	}
 
 	private void check(LockLease lease, Callable<Boolean> onReplica) {
@@ -90,67 +100,89 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 		}
 		this.reporter.report(TransactionReports.of(Risk.REPLICA_READ, true, lease,
 				"it reads from a replica, which may lack the commit of the last holder, so work can be done twice",
-				"Read from the primary database: make the locked method @Transactional, and let this read join it"));
+				"Read from the primary database: make the locked method @Transactional, acquire its lock outside of "
+						+ "read-only transactions, and do not choose the replica by name"));
 	}
 
-	private boolean isIntended(LockLease lease) {
-		return this.reporter.isIntended(Risk.REPLICA_READ, TransactionReports.names(lease));
+	private Optional<LockLease> currentLease() {
+		return CurrentLock.leases().stream().filter(this::needsPrimary).findFirst();
+	}
+
+	private boolean needsPrimary(LockLease lease) {
+		return DataLocks.includes(lease)
+				&& !this.reporter.isIntended(Risk.REPLICA_READ, TransactionReports.names(lease));
 	}
 
 	private Optional<Reading> reading(TransactionExecution transaction) {
-		if (!transaction.isReadOnly() || !transaction.isNewTransaction()
+		if (CurrentLock.leases().isEmpty() || !transaction.isNewTransaction()
 				|| !(transaction instanceof DefaultTransactionStatus status)
 				|| !(status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc)
 				|| !jdbc.hasConnectionHolder()) {
 			return Optional.empty();
 		}
 		ConnectionHolder holder = jdbc.getConnectionHolder();
-		return CurrentLock.leases()
-			.stream()
-			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS && !isIntended(lease))
-			.findFirst()
-			.map((lease) -> new Reading(lease, holder, lazyProxyOf(holder),
-					status.isNewSynchronization() && status.getSuspendedResources() == null));
+		return dataSourceOf(holder)
+			.filter((dataSource) -> status.isReadOnly() || Routing.isRouter(Routing.withoutProxies(dataSource)))
+			.flatMap((dataSource) -> currentLease().map((lease) -> new Reading(lease, status, holder, dataSource)));
 	}
 
-	static @Nullable LazyConnectionDataSourceProxy lazyProxyOf(ConnectionHolder holder) {
+	static Optional<DataSource> dataSourceOf(ConnectionHolder holder) {
 		for (Map.Entry<Object, Object> bound : TransactionSynchronizationManager.getResourceMap().entrySet()) {
-			Object dataSource = holder.equals(bound.getValue()) ? bound.getKey() : null;
-			while (dataSource instanceof DelegatingDataSource wrapper) {
-				if (wrapper instanceof LazyConnectionDataSourceProxy lazy) {
-					return lazy;
-				}
-				dataSource = wrapper.getTargetDataSource();
+			if (holder.equals(bound.getValue()) && bound.getKey() instanceof DataSource dataSource) {
+				return Optional.of(dataSource);
 			}
 		}
-		return null;
+		return Optional.empty();
 	}
 
-	/**
-	 * A read-only transaction under a lock.
-	 *
-	 * @param lazy without it, the data source connects before it knows that the
-	 * transaction is read-only
-	 * @param outermost whether it suspends no other one
-	 */
-	private record Reading(LockLease lease, ConnectionHolder holder, @Nullable LazyConnectionDataSourceProxy lazy,
-			boolean outermost) {
+	/** Return the lazy proxy itself: a subclass that wraps it has none of its fields. */
+	static Optional<LazyConnectionDataSourceProxy> lazyProxyOf(@Nullable Object dataSource) {
+		if (dataSource instanceof InfrastructureProxy proxy) {
+			return lazyProxyOf(proxy.getWrappedObject());
+		}
+		if (dataSource instanceof LazyConnectionDataSourceProxy lazy) {
+			return Optional.of(lazy);
+		}
+		return (dataSource instanceof DelegatingDataSource wrapper) ? lazyProxyOf(wrapper.getTargetDataSource())
+				: Optional.empty();
+	}
 
-		private boolean hasReadOnlyDataSource() {
-			return this.lazy != null
-					&& PrivateMember.READ_ONLY_DATA_SOURCE.get(this.lazy).orElse(null) instanceof DataSource replica
-					&& !replica.equals(this.lazy.getTargetDataSource());
+	/** A transaction under a lock that is read-only, or has a router. */
+	private record Reading(LockLease lease, DefaultTransactionStatus status, ConnectionHolder holder,
+			DataSource dataSource) {
+
+		/** A replica would have refused the claim of a token. */
+		boolean mayUseReplica() {
+			return this.status.isReadOnly() || this.lease.mode() != LockMode.CORRECTNESS;
 		}
 
-		/**
-		 * A second connection for each holder could exhaust the pool, and a router may
-		 * not know its tenant yet.
-		 */
-		boolean canUsePrimary() {
-			return this.outermost && this.lazy != null && !Routing.isPossible(this.lazy) && hasReadOnlyDataSource();
+		boolean staysOnReadOnlyDataSource() {
+			return this.status.isReadOnly() && hasReadOnlyDataSource()
+					&& (!this.status.isNewSynchronization() || Routing.isPossible(this.dataSource));
+		}
+
+		private boolean hasReadOnlyDataSource() {
+			return lazyProxyOf(this.dataSource)
+				.filter((lazy) -> PrivateMember.READ_ONLY_DATA_SOURCE.get(lazy)
+					.orElse(null) instanceof DataSource replica && !replica.equals(lazy.getTargetDataSource()))
+				.isPresent();
 		}
 
 		void usePrimary() {
+			if (!this.status.isNewSynchronization()) {
+				return;
+			}
+			if (Routing.isPossible(this.dataSource)) {
+				// A router may not know its tenant yet, so it is too early to connect.
+				// Spring resets the flag with the transaction
+				TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);
+			}
+			else if (hasReadOnlyDataSource()) {
+				connectToPrimary();
+			}
+		}
+
+		private void connectToPrimary() {
 			try {
 				Connection proxy = this.holder.getConnection();
 				proxy.setReadOnly(false);
@@ -166,20 +198,6 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 				// thread
 				logger.debug("A read-only transaction cannot be moved to the primary database", ex);
 			}
-		}
-
-		boolean isRoutedToReplica() throws SQLException {
-			DataSource dataSource = this.lazy;
-			if (dataSource == null || canUsePrimary()) {
-				return false;
-			}
-			if (hasReadOnlyDataSource()) {
-				return true;
-			}
-			DataSource primary = Routing.forWriting(() -> Routing.innermost(dataSource));
-			// A load balancer chooses another target for each write too
-			return primary.equals(Routing.forWriting(() -> Routing.innermost(dataSource)))
-					&& !primary.equals(Routing.innermost(dataSource));
 		}
 
 	}

@@ -23,17 +23,17 @@ final class ReplicaServers {
 
 	private final Supplier<LockTables> tables;
 
-	/** When each URL last led to a primary. */
-	private final Map<String, Long> primaries = new ConcurrentHashMap<>();
+	/** When each route last led to a primary. */
+	private final Map<Route, Long> primaries = new ConcurrentHashMap<>();
 
 	ReplicaServers(Supplier<LockTables> tables) {
 		this.tables = tables;
 	}
 
-	boolean isReplica(Connection connection) throws SQLException {
+	boolean isReplica(Connection connection, boolean readOnly) throws SQLException {
 		DatabaseMetaData database = connection.getMetaData();
-		String url = String.valueOf(database.getURL());
-		Long asked = this.primaries.get(url);
+		Route route = new Route(String.valueOf(database.getURL()), readOnly);
+		Long asked = this.primaries.get(route);
 		if (asked != null && System.nanoTime() - asked < VALIDITY) {
 			return false;
 		}
@@ -52,8 +52,12 @@ final class ReplicaServers {
 				throw ex;
 			}
 		}
-		this.primaries.put(url, System.nanoTime());
+		this.primaries.put(route, System.nanoTime());
 		return false;
+	}
+
+	/** Behind one URL, a driver or a proxy can send read-only transactions elsewhere. */
+	private record Route(String url, boolean readOnly) {
 	}
 
 }

@@ -1,5 +1,6 @@
 package org.lockspring.transaction.internal;
 
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -7,6 +8,9 @@ import org.springframework.transaction.TransactionStatus;
 
 /** Asks a database whether a transaction has written. */
 public interface WriteProbe extends AopInfrastructureBean {
+
+	/** Return the resource that a transaction has bound, if it is of this kind. */
+	Optional<Object> resource(TransactionStatus transaction);
 
 	/**
 	 * Begin to watch the thread's current transaction.

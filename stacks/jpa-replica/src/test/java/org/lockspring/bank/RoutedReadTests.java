@@ -1,6 +1,8 @@
 package org.lockspring.bank;
 
+import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
@@ -8,11 +10,14 @@ import javax.sql.DataSource;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.jdbc.internal.ReplicaReads;
 import org.lockspring.testing.CurrentPostgresServer;
 import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.SqlServers;
@@ -73,6 +78,29 @@ class RoutedReadTests {
 			});
 	}
 
+	@Test
+	void efficiencyLockRefusesEveryKindOfReadFromTheReplica() {
+		new ApplicationContextRunner().withUserConfiguration(Application.class)
+			.withBean("dataSource", DataSource.class, RoutedReadTests::router)
+			.withPropertyValues("lock.namespace=routed", "lock.correctness.backend=jdbc", "lock.efficiency.backend=jdbc")
+			.run((context) -> {
+				Payments payments = context.getBean(Payments.class);
+				TransactionTemplate writing = context.getBean(TransactionTemplate.class);
+				BooleanSupplier autoCommit = () -> context.getBean(JdbcTemplate.class)
+					.execute((Connection connection) -> {
+						context.getBean(ReplicaReads.class).check(CurrentLock.lease(), connection);
+						return false;
+					});
+				for (BooleanSupplier read : List.of(payments::readsReplicaInTransaction,
+						() -> writing.execute((status) -> payments.readsReplica()), autoCommit)) {
+					assertThat(payments.efficiently(() -> on("primary", read))).isFalse();
+					assertThatExceptionOfType(InvalidLockDefinitionException.class)
+						.isThrownBy(() -> payments.efficiently(() -> on("replica", read)))
+						.withMessageContaining("reads from a replica");
+				}
+			});
+	}
+
 	private static boolean on(String target, BooleanSupplier read) {
 		route.set(target);
 		try {
@@ -121,6 +149,11 @@ class RoutedReadTests {
 		@Transactional
 		@DistributedLock(key = "bill", mode = LockMode.CORRECTNESS)
 		public boolean lockedInTransaction(BooleanSupplier read) {
+			return read.getAsBoolean();
+		}
+
+		@DistributedLock(key = "reminder")
+		public boolean efficiently(BooleanSupplier read) {
 			return read.getAsBoolean();
 		}
 
