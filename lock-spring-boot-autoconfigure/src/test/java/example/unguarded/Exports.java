@@ -1,0 +1,9 @@
+package example.unguarded;
+
+public class Exports {
+
+	public String file() {
+		return FileNames.next();
+	}
+
+}
