@@ -13,8 +13,8 @@ import org.lockspring.internal.report.Risk;
 import org.lockspring.transaction.internal.TransactionReports;
 
 /**
- * The entities of one session that a {@code CORRECTNESS} lock has left alone, and that
- * have no version. An update of one is reported before it is written.
+ * The entities of one session that a lock has left alone, and that have no version. An
+ * update of one is reported before it is written.
  */
 final class UnverifiedEntities implements SessionEventListener {
 
@@ -24,6 +24,8 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	private final Reporter reporter;
 
+	private volatile Thread user = Thread.currentThread();
+
 	UnverifiedEntities(EventSource session, Reporter reporter) {
 		this.session = session;
 		this.reporter = reporter;
@@ -31,6 +33,7 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	/** Watch an entity until it is written or read again. */
 	void add(ManagedEntity managed, LockLease lease) {
+		this.user = Thread.currentThread();
 		EntityEntry entry = managed.entry();
 		this.watches.put(managed.entity(),
 				new Watch(lease, entry, entry.getLoadedState(), managed.doubts().get(0), false));
@@ -42,7 +45,11 @@ final class UnverifiedEntities implements SessionEventListener {
 				? new Watch(lease, watch.entry(), watch.snapshot(), watch.reason(), true) : watch);
 	}
 
-	boolean isInTransaction() {
+	boolean isInTransactionOfThisThread() {
+		return Thread.currentThread().equals(this.user) && isInTransaction();
+	}
+
+	private boolean isInTransaction() {
 		return this.session.isTransactionInProgress();
 	}
 
