@@ -100,7 +100,7 @@ class LockStartCheckTests {
 
 	@Test
 	void correctnessWithoutAnyGuardIsWarnedOf(CapturedOutput output) {
-		this.withoutDatabase.withBean(Correct.class).run((context) -> {
+		this.withoutDatabase.withPropertyValues("lock.on-mistake=warn").withBean(Correct.class).run((context) -> {
 			assertThat(warnings(output)).singleElement().asString().contains("Correct#run", "FencingGuard");
 			context.getBean(Correct.class).run();
 			assertThat(warnings(output)).hasSize(2).last().asString().contains("Correct#run", "no fenced transaction");

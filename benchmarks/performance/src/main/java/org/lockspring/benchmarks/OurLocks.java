@@ -61,7 +61,8 @@ final class OurLocks implements Contestant {
 			.properties("spring.main.banner-mode=off", "logging.level.root=error", "spring.application.name=app",
 					"spring.data.redis.host=127.0.0.1", "spring.data.redis.lettuce.pool.enabled=false",
 					"spring.data.redis.port=" + port, "lock.ttl=" + ttl.toMillis() + "ms",
-					"lock.wait-time=" + Contestants.WAIT.toMillis() + "ms");
+					"lock.wait-time=" + Contestants.WAIT.toMillis() + "ms",
+					"lock.intended.no-guard=AnnotatedMethods#*");
 	}
 
 	ConfigurableApplicationContext context() {
