@@ -25,7 +25,7 @@ public interface ConnectionRules {
 	/** Claim for some leases, right before a commit that the fence has not checked. */
 	void claimBeforeCommit(Connection connection, List<ManagedLease> leases);
 
-	/** Check an auto-commit query. */
+	/** Check a query that a router may have sent to a replica. */
 	void checkRead(LockLease lease, Connection connection);
 
 	void report(Report report);

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.core.internal.hook.SubmissionRequests;
+import org.lockspring.core.internal.hook.DataLocks;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.Snapshots;
 import org.lockspring.transaction.internal.TestTransactions;
@@ -99,13 +99,10 @@ final class ObservedSnapshot implements Snapshots {
 		return Optional.empty();
 	}
 
-	/**
-	 * The claim of CORRECTNESS has an exact test. Permits and the locks of submissions
-	 * protect no data.
-	 */
+	/** The claim of CORRECTNESS has an exact test. */
 	private boolean isNewer(ManagedLease lease) {
 		return lease.mode() == LockMode.EFFICIENCY && lease.acquisition().wasGrantedAfter(this.takenAt)
-				&& lease.request().permits() == 1 && !SubmissionRequests.contains(lease.request());
+				&& DataLocks.includes(lease);
 	}
 
 	/** At SERIALIZABLE, every query locks the newest rows. */

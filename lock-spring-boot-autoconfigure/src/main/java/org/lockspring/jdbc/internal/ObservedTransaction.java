@@ -106,11 +106,9 @@ final class ObservedTransaction {
 	}
 
 	private void checkQuery(List<LockLease> leases) throws SQLException {
-		if (isOpen()) {
-			this.snapshot.findNewer(leases)
-				.ifPresent((lease) -> rules().report(TransactionReports.oldSnapshot(lease, "runs a query")));
-		}
-		else {
+		this.snapshot.findNewer(leases)
+			.ifPresent((lease) -> rules().report(TransactionReports.oldSnapshot(lease, "runs a query")));
+		if (!isOpen() || TransactionState.current().isReadOnly()) {
 			rules().checkRead(strongest(leases), this.target);
 		}
 	}

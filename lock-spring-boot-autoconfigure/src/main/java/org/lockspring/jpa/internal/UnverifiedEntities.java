@@ -26,6 +26,8 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	private final Reporter reporter;
 
+	private volatile Thread user = Thread.currentThread();
+
 	UnverifiedEntities(EventSource session, Reporter reporter) {
 		this.session = session;
 		this.reporter = reporter;
@@ -48,14 +50,25 @@ final class UnverifiedEntities implements SessionEventListener {
 	 */
 	void addFromOldSnapshot(ManagedEntity managed, LockLease lease) {
 		Watch present = this.watches.get(managed.entity());
-		if (present == null || !present.changedUnderLock()) {
-			String action = "changes an entity " + managed.entry().getEntityName() + " from that time";
-			add(managed, lease, managed.state().copy(), (held) -> TransactionReports.oldSnapshot(held, action));
+		if (present != null && present.changedUnderLock()) {
+			return;
+		}
+		String action = "changes an entity " + managed.entry().getEntityName() + " from that time";
+		add(managed, lease, copy(managed), (held) -> TransactionReports.oldSnapshot(held, action));
+	}
+
+	private static @Nullable Object @Nullable [] copy(ManagedEntity managed) {
+		try {
+			return managed.state().copy();
+		}
+		catch (RuntimeException ex) {
+			return null; // a getter fails, so every change counts
 		}
 	}
 
 	private void add(ManagedEntity managed, LockLease lease, @Nullable Object @Nullable [] before,
 			Function<LockLease, Report> report) {
+		this.user = Thread.currentThread();
 		EntityEntry entry = managed.entry();
 		this.watches.put(managed.entity(), new Watch(lease, entry, entry.getLoadedState(), before, report, false));
 	}
@@ -66,7 +79,11 @@ final class UnverifiedEntities implements SessionEventListener {
 				? new Watch(lease, watch.entry(), watch.snapshot(), watch.before(), watch.report(), true) : watch);
 	}
 
-	boolean isInTransaction() {
+	boolean isInTransactionOfThisThread() {
+		return Thread.currentThread().equals(this.user) && isInTransaction();
+	}
+
+	private boolean isInTransaction() {
 		return this.session.isTransactionInProgress();
 	}
 
