@@ -53,7 +53,7 @@ final class JournalInstance implements AutoCloseable {
 							: "lock.correctness.backend=" + backend.name().toLowerCase(Locale.ROOT))
 			.properties(properties.toArray(String[]::new))
 			// All programs of a backend share one key, whatever their mode
-			.properties("lock.on-mistake=fail", "lock.intended.key-in-two-stores=*");
+			.properties("lock.on-mistake=fail", "lock.intended.key-in-two-stores=*", "lock.intended.shared-once-key=*");
 		if (jpa) {
 			application.sources(JournalApplication.Jpa.class);
 		}
