@@ -70,7 +70,9 @@ record InnoDbWitness(InnoDbInspection inspection, WitnessRows rows, long part, l
 		// The borrower has locked the row or its gap now
 		this.rows.spoil();
 		if (lasting) {
-			return (row == Row.FREE || owner.activity() != Activity.UNLISTED) ? ClaimStatus.LOST : ClaimStatus.DOUBTFUL;
+			// A proxy that hides the owner may have sent the test to a replica
+			return (owner.activity() == Activity.HIDDEN || (row == Row.ABSENT && owner.activity() == Activity.UNLISTED))
+					? ClaimStatus.DOUBTFUL : ClaimStatus.LOST;
 		}
 		// After a rollback to a savepoint, the owner's next claim may wait for that gap
 		return (owner.activity() != Activity.KILLED

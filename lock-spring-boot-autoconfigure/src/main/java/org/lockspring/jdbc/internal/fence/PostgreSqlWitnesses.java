@@ -39,8 +39,9 @@ final class PostgreSqlWitnesses {
 				AND has_function_privilege('public', 'pg_try_advisory_xact_lock(bigint)', 'EXECUTE')
 				AND has_function_privilege('public', 'pg_try_advisory_xact_lock_shared(bigint)', 'EXECUTE')""";
 
-	// Shared, so that borrowers do not take each other for the owner
-	private static final String IS_FREE = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(:witness)";
+	// Shared, so that borrowers do not take each other for the owner. The locking clause
+	// keeps a proxy from sending the query to a replica, where every witness is free
+	private static final String IS_FREE = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(:witness) FOR SHARE";
 
 	/** By URL, because a router has several databases. */
 	private final Map<String, Availability> databases = new ConcurrentHashMap<>();
