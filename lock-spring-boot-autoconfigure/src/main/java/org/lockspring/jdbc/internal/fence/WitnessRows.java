@@ -31,8 +31,9 @@ public final class WitnessRows {
 	/** The decimal digits of a trace begin with those of {@link #RENAMED}. */
 	private static final long FIRST_TRACE = 1_000_000_000_000_000_000L;
 
-	private static final String RENAME = ", resource = CASE resource WHEN :renamed THEN :trace "
-			+ "WHEN :trace THEN :renamed ELSE resource END";
+	// ShardingSphere would not bind the parameters of a CASE here
+	private static final String RENAME = ", resource = IF(resource = :renamed, :trace, "
+			+ "IF(resource = :trace, :renamed, resource))";
 
 	/**
 	 * New rows follow all older ones. A SERIALIZABLE transaction can lock the gap before
