@@ -2,6 +2,7 @@ package org.lockspring.jdbc.internal.fence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -17,6 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.RowBlockedException;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlKey;
@@ -44,6 +46,9 @@ public final class InnoDbMarks implements MarkStatements {
 	private static final String BORROW = INSERT + "(" + NAME + ", :token, :mark, :namespace, {time})"
 			+ " ON DUPLICATE KEY UPDATE token = :token, owner = :mark, updated_at = {time}";
 
+	private static final String TRY_FUNCTIONS = "SELECT IF(GET_LOCK('lockspring-gate-0', 0), "
+			+ "RELEASE_LOCK('lockspring-gate-0'), 0), CONNECTION_ID()";
+
 	private static final String FIND = """
 			SELECT resource, owner, token, CAST(updated_at AS CHAR), CASE WHEN updated_at < {time_ago} THEN 1 ELSE 0 END
 			FROM lock_fence WHERE resource >= :first AND resource < :end AND owner LIKE :pattern""";
@@ -55,6 +60,18 @@ public final class InnoDbMarks implements MarkStatements {
 
 	InnoDbMarks(Duration claimTimeout) {
 		this.claimTimeout = claimTimeout;
+	}
+
+	@Override
+	public void tryFunctions(JdbcSession session) {
+		// Beneath the pool first: HikariCP closes a connection after Percona's error 1105
+		session.withConnection((connection) -> {
+			try (Statement statement = OpenTransaction.unwrap(connection).createStatement()) {
+				return statement.execute(TRY_FUNCTIONS);
+			}
+		});
+		// A filter of the pool may refuse them too
+		session.query(TRY_FUNCTIONS);
 	}
 
 	@Override

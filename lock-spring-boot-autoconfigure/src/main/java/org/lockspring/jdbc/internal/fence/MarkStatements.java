@@ -22,6 +22,12 @@ public interface MarkStatements {
 	Duration GRACE = Duration.ofSeconds(1);
 
 	/**
+	 * Fail if the database refuses a function that marks or gates need. The caller's
+	 * transaction can continue.
+	 */
+	void tryFunctions(JdbcSession session);
+
+	/**
 	 * Claim and set a mark, without a further request unless the claim is blocked.
 	 * @param claim the ordinary claim
 	 * @return {@code false}, within the {@link #GRACE}, if a marked transaction may block
@@ -65,6 +71,11 @@ public interface MarkStatements {
 
 	/** Return the open transactions whose marks show an older token of a key. */
 	List<Older> findOlder(JdbcSession session, FenceClaim claim);
+
+	/** Return whether a proxy could take a termination for the failure of its server. */
+	default boolean mayCauseFailover(JdbcSession session) {
+		return false;
+	}
 
 	/**
 	 * End the connection of a transaction.

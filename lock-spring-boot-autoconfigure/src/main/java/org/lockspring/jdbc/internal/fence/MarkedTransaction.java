@@ -63,6 +63,9 @@ final class MarkedTransaction implements TerminableTransaction {
 	/** Whether it shows no token, although it may end other transactions. */
 	private final boolean spared;
 
+	/** Decided once, because borrowers must know of each mark that it has set. */
+	private final boolean markable;
+
 	private final Connection pooled;
 
 	/** The pool's wrapper is also closed if it has only been returned. */
@@ -79,13 +82,18 @@ final class MarkedTransaction implements TerminableTransaction {
 
 	MarkedTransaction(MarkStatements statements, JdbcSession session, TerminationRights rights,
 			SecondConnections second, Connection pooled) {
-		this.outside = new OutsideExemption(second);
+		this.outside = new OutsideExemption(second, rights);
 		this.statements = statements;
 		this.database = session.database();
 		this.spared = !rights.survivesTermination(session);
+		this.markable = rights.allowsMarks(statements, session);
 		this.rights = rights;
 		this.pooled = pooled;
 		this.physical = OpenTransaction.unwrap(pooled);
+	}
+
+	boolean isMarkable() {
+		return this.markable;
 	}
 
 	/** Return the mark for a claim of this transaction; empty if it ends no other one. */

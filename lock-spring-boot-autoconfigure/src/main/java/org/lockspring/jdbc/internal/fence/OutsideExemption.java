@@ -1,7 +1,9 @@
 package org.lockspring.jdbc.internal.fence;
 
+import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLRecoverableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,7 +13,9 @@ import java.util.function.Predicate;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.jdbc.internal.LostTransactions;
 
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.DataAccessException;
 
 /**
@@ -22,7 +26,11 @@ final class OutsideExemption {
 
 	private static final Log logger = LogFactory.getLog(OutsideExemption.class);
 
+	private static final String CONNECTION_FAILURE = "08006";
+
 	private final SecondConnections connections;
+
+	private final TerminationRights rights;
 
 	private final ReentrantLock lock = new ReentrantLock();
 
@@ -34,8 +42,9 @@ final class OutsideExemption {
 
 	private SecondConnections.@Nullable Kept kept;
 
-	OutsideExemption(SecondConnections connections) {
+	OutsideExemption(SecondConnections connections, TerminationRights rights) {
 		this.connections = connections;
+		this.rights = rights;
 	}
 
 	/**
@@ -63,21 +72,48 @@ final class OutsideExemption {
 	}
 
 	private boolean attempt(Predicate<Connection> borrow) {
+		boolean fresh = this.kept == null;
+		SecondConnections.Kept used = fresh ? keep() : this.kept;
+		if (used == null) {
+			return false;
+		}
+		this.kept = used;
 		try {
-			if (this.kept == null) {
-				this.kept = this.connections.tryKeep().orElse(null);
+			used.connection().setAutoCommit(false);
+			boolean exempt = borrow.test(used.connection());
+			// MySQL's driver reports a silent socket as the timeout of its statement
+			if (!exempt && isClosed(used.connection())) {
+				throw new SQLRecoverableException("The database has not responded", CONNECTION_FAILURE);
 			}
-			if (this.kept == null) {
-				return false;
-			}
-			this.kept.connection().setAutoCommit(false);
-			return borrow.test(this.kept.connection());
+			return exempt;
 		}
 		catch (SQLException | DataAccessException ex) {
 			logger.debug("A connection of the library cannot exempt a transaction from takeovers", ex);
+			if (fresh && LostTransactions.isDisconnection(ex)) {
+				pause(used, ex);
+			}
 			release();
 			return false;
 		}
+	}
+
+	private static boolean isClosed(Connection pooled) throws SQLException {
+		return pooled.isClosed() || pooled.unwrap(Connection.class).isClosed();
+	}
+
+	private SecondConnections.@Nullable Kept keep() {
+		try {
+			return this.connections.tryKeep().orElse(null);
+		}
+		catch (SQLException | DataAccessException ex) {
+			this.rights.reportFailedSpareConnection(ex);
+			return null;
+		}
+	}
+
+	private void pause(SecondConnections.Kept failed, Exception error) {
+		failed.keepers().pause();
+		this.rights.reportFailedSpareConnection(error);
 	}
 
 	/** Lift the exemption if its borrowers are over. Only for the exempt thread. */
@@ -121,6 +157,10 @@ final class OutsideExemption {
 		}
 		catch (SQLException ex) {
 			logger.debug("The connection that has exempted a transaction from takeovers has ended", ex);
+			// If the server has ended it as idle, that has cost no time
+			if (NestedExceptionUtils.getMostSpecificCause(ex) instanceof SocketTimeoutException) {
+				pause(released, ex);
+			}
 		}
 		finally {
 			released.close();

@@ -5,11 +5,14 @@ import java.sql.SQLException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.internal.FenceClaim;
+
+import org.springframework.dao.InvalidDataAccessResourceUsageException;
 
 /**
  * Marks as transaction-level advisory locks, which every user sees in {@code pg_locks},
@@ -19,6 +22,8 @@ import org.lockspring.sql.internal.FenceClaim;
  * without a timeout, which would abort its transaction. Shared locks show the halves of
  * the token, and the transaction's id. The borrowers of a transaction share the lock of
  * its gate.
+ * <p>
+ * {@code FOR SHARE} locks no row here. It keeps a proxy from sending a query to a replica.
  */
 final class PostgreSqlMarks implements MarkStatements {
 
@@ -48,13 +53,21 @@ final class PostgreSqlMarks implements MarkStatements {
 	private static final String CLAIM_AND_CHECK = CLAIM + " AND (NOT ({may_scan}) OR NOT EXISTS "
 			+ "(SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token))";
 
-	private static final String BORROW = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s"
+	private static final String BORROW = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s FOR SHARE"
 		.formatted(GATE, SHOW);
 
 	// Only a lock of the session can be released before its transaction ends
-	private static final String EXEMPT = "SELECT 1 WHERE pg_try_advisory_lock_shared(%s, :id)".formatted(GATE);
+	private static final String EXEMPT = "SELECT 1 WHERE pg_try_advisory_lock_shared(%s, :id) FOR SHARE"
+		.formatted(GATE);
 
-	private static final String LIFT = "SELECT 1 WHERE pg_advisory_unlock_shared(%s, :id)".formatted(GATE);
+	private static final String LIFT = "SELECT 1 WHERE pg_advisory_unlock_shared(%s, :id) FOR SHARE".formatted(GATE);
+
+	// Calling the functions for a session's locks would make some proxies pin it
+	private static final String TRY_FUNCTIONS = """
+			SELECT pg_try_advisory_xact_lock(CAST(:id AS BIGINT)), pg_try_advisory_xact_lock(%1$s, :id),
+				pg_try_advisory_xact_lock_shared(%1$s, :id)
+			WHERE has_function_privilege('pg_try_advisory_lock_shared(int, int)', 'EXECUTE')
+				AND has_function_privilege('pg_advisory_unlock_shared(int, int)', 'EXECUTE') FOR SHARE""".formatted(GATE);
 
 	private static final String MARKS = """
 			SELECT pid, CAST(classid AS INT) AS kind, CAST(objid AS BIGINT) AS content FROM pg_locks
@@ -76,12 +89,20 @@ final class PostgreSqlMarks implements MarkStatements {
 
 	private static final String MISSING_GRANTS = """
 			SELECT format('GRANT EXECUTE ON FUNCTION %s TO %I', CAST(oid AS REGPROCEDURE), current_user) FROM pg_proc
-			WHERE proname IN ('pg_terminate_backend', 'pg_lock_status', 'pg_try_advisory_xact_lock',
-				'pg_try_advisory_xact_lock_shared', 'pg_try_advisory_lock_shared', 'pg_advisory_unlock_shared')
-				AND NOT has_function_privilege(oid, 'EXECUTE')
+			WHERE proname IN ('pg_terminate_backend', 'pg_lock_status') AND NOT has_function_privilege(oid, 'EXECUTE')
 			UNION ALL
 			SELECT format('GRANT SELECT ON %s TO %I', name, current_user)
 			FROM (VALUES ('pg_locks'), ('pg_database')) AS needed (name) WHERE NOT has_table_privilege(name, 'SELECT')""";
+
+	@Override
+	public void tryFunctions(JdbcSession session) {
+		// No transaction has a negative id
+		int id = ThreadLocalRandom.current().nextInt(Integer.MIN_VALUE, 0);
+		if (queryWithoutAbort(session, TRY_FUNCTIONS, Map.of("id", id)).isEmpty()) {
+			throw new InvalidDataAccessResourceUsageException(
+					"permission denied for function pg_try_advisory_lock_shared or pg_advisory_unlock_shared");
+		}
+	}
 
 	@Override
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
@@ -89,7 +110,7 @@ final class PostgreSqlMarks implements MarkStatements {
 		if (table.with(parameters).upsert(CLAIM, mark.claim())) {
 			return true;
 		}
-		if (table.session().query("SELECT 1 WHERE " + MARK, parameters).isEmpty()) {
+		if (table.session().query("SELECT 1 WHERE " + MARK + " FOR SHARE", parameters).isEmpty()) {
 			return false;
 		}
 		claim.accept(table); // explains a refusal
@@ -142,6 +163,11 @@ final class PostgreSqlMarks implements MarkStatements {
 			.map((row) -> new Older(row.number(0), (int) row.number(1), row.number(2), false))
 			.filter((found) -> found.token() < claim.token().value())
 			.toList();
+	}
+
+	@Override
+	public boolean mayCauseFailover(JdbcSession session) {
+		return session.withConnection(Pgpool::serves);
 	}
 
 	@Override

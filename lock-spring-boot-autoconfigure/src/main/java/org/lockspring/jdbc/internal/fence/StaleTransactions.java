@@ -18,6 +18,7 @@ import org.lockspring.jdbc.internal.AutoCommitDataSource;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.Routing;
+import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
@@ -75,7 +76,8 @@ public final class StaleTransactions {
 				.terminable((status) -> OpenTransaction.owns(status, this.dataSource),
 						() -> new MarkedTransaction(statements, session, this.rights, this.second,
 								OpenTransaction.connection(this.dataSource))))
-			.map(MarkedTransaction.class::cast);
+			.map(MarkedTransaction.class::cast)
+			.filter(MarkedTransaction::isMarkable);
 	}
 
 	/** Let other transactions borrow a claim of the thread's transaction. */
@@ -141,9 +143,15 @@ public final class StaleTransactions {
 		/** This also fails for a marked blocker. */
 		@Override
 		public boolean claimAndCheck(FenceTable table, FenceClaim claim) {
-			return current(table.session()).flatMap((transaction) -> transaction.mark(claim, this.claimant))
-				.map((mark) -> statements(table.session()).orElseThrow().claimAndCheck(table, mark))
-				.orElseGet(() -> table.claimAndCheck(claim));
+			try {
+				return current(table.session()).flatMap((transaction) -> transaction.mark(claim, this.claimant))
+					.map((mark) -> statements(table.session()).orElseThrow().claimAndCheck(table, mark))
+					.orElseGet(() -> table.claimAndCheck(claim));
+			}
+			catch (UnusableTableException ex) {
+				StaleTransactions.this.rights.doubtMarks();
+				throw ex;
+			}
 		}
 
 		@Override
@@ -181,6 +189,7 @@ public final class StaleTransactions {
 		private Optional<Takeover> outsideOfTransaction(FenceTable table, FenceClaim claim) {
 			return statements(table.session())
 				.filter((statements) -> !claim.sent() && table.session().withConnection(Connection::getAutoCommit))
+				.filter((statements) -> StaleTransactions.this.rights.allowsMarks(statements, table.session()))
 				.map((statements) -> takeover(table, Mark.blank(claim), null));
 		}
 

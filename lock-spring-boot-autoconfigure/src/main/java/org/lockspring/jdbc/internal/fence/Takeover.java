@@ -47,6 +47,9 @@ final class Takeover {
 
 	private @Nullable RuntimeException failedSearch;
 
+	/** Whether a termination is known to cause no failover. */
+	private boolean harmless;
+
 	Takeover(FenceTable table, MarkStatements statements, Mark mark, Claimant claimant, @Nullable MarkedTransaction own,
 			SecondConnections second, TerminationRights rights) {
 		this.table = table;
@@ -112,6 +115,11 @@ final class Takeover {
 		try {
 			List<MarkStatements.Older> older = this.statements.findOlder(session, this.mark.claim());
 			if (older.isEmpty()) {
+				return Search.NOTHING;
+			}
+			// Before the store's confirmation, which should be recent at the termination
+			this.harmless = this.harmless || this.rights.avoidsFailover(this.statements, session);
+			if (!this.harmless) {
 				return Search.NOTHING;
 			}
 			if (!this.claimant.isConfirmed() || !terminate(session, older)) {

@@ -58,12 +58,33 @@ final class TerminationRights {
 			"In that case, raise the server's connection limit, or remove the property")
 		.named("failed-claim");
 
+	private static final Report NO_FUNCTIONS = new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
+			"takeovers are off, so stalled holders block their keys: the database refuses advisory locks or GET_LOCK",
+			"Allow these functions, or use an idle transaction timeout in place of the property")
+		.named("refused-functions");
+
+	private static final Report PGPOOL = new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
+			"this instance ends no transaction, so stalled holders block their keys: Pgpool could take an ended "
+					+ "connection for a shutdown, and detach the primary",
+			"Use an idle transaction timeout in place of the property")
+		.named("pgpool");
+
+	private static final Report NO_SPARE_CONNECTION = new Report(Risk.DRIVER_SETTING, false,
+			TerminationSettings.PROPERTY,
+			"the library's spare connection has failed, so inner transactions with callbacks do without one for a minute",
+			"Check the network, and the connection limits of the server and its proxy")
+		.named("spare-connection");
+
 	/** MySQL's errors for a full server, which the overdue statement receives. */
 	private static final Set<Integer> NO_CONNECTION_TO_CANCEL = Set.of(1040, 1203, 1226);
 
 	private final Reporter reporter;
 
+	private final MarkSupport support = new MarkSupport();
+
 	private volatile @Nullable Denial denial;
+
+	private volatile boolean behindPgpool;
 
 	private volatile boolean releasesEarly;
 
@@ -90,6 +111,28 @@ final class TerminationRights {
 		return lacks(session, DriverSetting.FATAL_TIMEOUT, FATAL_TIMEOUT);
 	}
 
+	/** Return whether a session's database has the functions for marks and gates. */
+	boolean allowsMarks(MarkStatements statements, JdbcSession session) {
+		Optional<RuntimeException> refusal = this.support.findRefusal(statements, session);
+		refusal.ifPresent((error) -> this.reporter.report(NO_FUNCTIONS.on("The error is: " + reason(error))));
+		return refusal.isEmpty();
+	}
+
+	/** Note that a statement with a mark has been refused. */
+	void doubtMarks() {
+		this.support.doubt();
+	}
+
+	/** Return whether a session's proxy tolerates a termination. Asks it. */
+	boolean avoidsFailover(MarkStatements statements, JdbcSession session) {
+		boolean endangered = statements.mayCauseFailover(session);
+		this.behindPgpool = endangered;
+		if (endangered) {
+			this.reporter.report(PGPOOL);
+		}
+		return !endangered;
+	}
+
 	private boolean lacks(JdbcSession session, DriverSetting setting, Report report) {
 		boolean present = setting.isIn(session.url());
 		if (present) {
@@ -109,6 +152,12 @@ final class TerminationRights {
 		}
 		if (!survivesTermination(session)) {
 			return unknown(FAILOVER.problem());
+		}
+		if (!allowsMarks(statements, session)) {
+			return unknown(NO_FUNCTIONS.problem());
+		}
+		if (this.behindPgpool) {
+			return unknown(PGPOOL.problem());
 		}
 		return revoked(statements, session).or(this::recentDenial)
 			.orElseGet(() -> UNKNOWN.withEvidence(true, "for the connections of the same user"));
@@ -135,6 +184,9 @@ final class TerminationRights {
 
 	/** Return the caller's exception for an error of a statement with a mark. */
 	RuntimeException explain(FenceClaim claim, DataAccessException error) {
+		if (error instanceof UnusableTableException || error instanceof UncategorizedSQLException) {
+			doubtMarks();
+		}
 		// An aborted transaction and a pool's closed connection have no vendor code. A
 		// read-only server would refuse a plain claim too
 		int code = (error.getCause() instanceof SQLException sql
@@ -145,6 +197,7 @@ final class TerminationRights {
 
 	/** Report a refusal by a proxy or a full server, once. */
 	LockUnavailableException refusal(FenceClaim claim, DataAccessException error) {
+		doubtMarks();
 		String cause = "Lock %s could not be claimed: %s".formatted(LockRequest.describe(claim.resource()),
 				reason(error));
 		this.reporter.report(REFUSED.on(cause));
@@ -153,8 +206,12 @@ final class TerminationRights {
 		return refusal;
 	}
 
-	static String reason(RuntimeException error) {
+	static String reason(Exception error) {
 		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
+	}
+
+	void reportFailedSpareConnection(Exception error) {
+		this.reporter.report(NO_SPARE_CONNECTION.on("The error is: " + reason(error)));
 	}
 
 	/** A warning, because most callbacks do not write. */
