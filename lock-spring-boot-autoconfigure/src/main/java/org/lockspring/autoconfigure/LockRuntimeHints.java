@@ -9,6 +9,7 @@ import org.lockspring.backend.TransactionLocks;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.jdbc.internal.DriverSessions;
 import org.lockspring.jdbc.internal.Routing;
+import org.lockspring.jdbc.internal.fence.Pgpool;
 
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aot.hint.ExecutableMode;
@@ -80,6 +81,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				(type) -> type.withMethod("getRealDataSource", List.of(), ExecutableMode.INVOKE));
 		DriverSessions.DRIVERS.forEach((driver, getters) -> reflection.registerTypeIfPresent(classLoader, driver,
 				(type) -> getters.forEach((getter) -> type.withMethod(getter, List.of(), ExecutableMode.INVOKE))));
+		reflection.registerTypeIfPresent(classLoader, Pgpool.STATEMENT, (type) -> type.withMethod(Pgpool.EXECUTE,
+				TypeReference.listOf(String.class, int.class), ExecutableMode.INVOKE));
 	}
 
 }
