@@ -3,6 +3,10 @@ package org.lockspring.databases;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -66,6 +70,19 @@ final class Disguise {
 			}
 			return connections.invoke(call);
 		});
+	}
+
+	/** Return a pool whose server refuses the statements that contain a pattern. */
+	static HikariDataSource refusing(DataSource database, String pattern, SQLException refusal) {
+		Predicate<String> refused = Pattern.compile(pattern, Pattern.DOTALL).asPredicate();
+		MethodInterceptor filter = (call) -> {
+			if (refused.test(Arrays.toString(call.getArguments()))) {
+				throw refusal;
+			}
+			return call.proceed();
+		};
+		return pool(database, (call) -> call.getMethod().getName().equals("createStatement")
+				? proxy(Statement.class, (Statement) call.proceed(), filter) : filter.invoke(call));
 	}
 
 	static HikariDataSource pool(DataSource database, MethodInterceptor connections) {

@@ -108,13 +108,12 @@ class RefusedTakeoverTests extends DatabaseFixture {
 
 	@ParameterizedTest
 	@CsvSource({ "CONNECTION_ID, HY000", "GET_LOCK, HY000", "GET_LOCK, 42000" })
-	void proxyRefusesAMarkOrAGate(String function, String state, CapturedOutput output) {
+	void proxyBeginsToRefuseAMarkOrAGate(String function, String state, CapturedOutput output) {
 		Methods methods = refusing(function, new SQLException("unknown function", state, 1235)).methods();
-		for (int call = 0; call < 2; call++) {
-			assertRefused(
-					this.callers.start(() -> methods.now(newKey(), () -> methods.inNewTransaction(Methods.NOTHING))),
-					output, "unknown function");
-		}
+		Runnable call = () -> methods.now(newKey(), () -> methods.inNewTransaction(Methods.NOTHING));
+		assertRefused(this.callers.start(call), output, "unknown function");
+		this.callers.complete(call);
+		assertThat(output).containsOnlyOnce("takeovers are off");
 	}
 
 	private Instance refusing(String text, Exception refusal) {
