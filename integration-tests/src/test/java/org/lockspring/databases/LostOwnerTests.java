@@ -21,6 +21,7 @@ import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.fencing.internal.TransactionConflict;
 import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
 
@@ -217,10 +218,16 @@ class LostOwnerTests {
 			}));
 			Callers.soon().until(() -> hasRead.isDone() || waitsForTheFence());
 			job.commits.complete(true);
-			job.task.assertSucceeds();
+			if (job.inside) {
+				// Its token is not committed, so an older holder may have used the break
+				assertThat(job.task.outcome()).containsInstanceOf(TransactionConflict.class);
+			}
+			else {
+				job.task.assertSucceeds();
+			}
 			job.owner.succeeds().complete(false);
 			next.assertSucceeds();
-			assertThat(this.successor.balance(1)).isEqualTo(2);
+			assertThat(this.successor.balance(1)).isEqualTo(job.inside ? 1 : 2);
 		}
 
 		private boolean waitsForTheFence() {
@@ -239,6 +246,8 @@ class LostOwnerTests {
 
 			final CompletableFuture<Boolean> commits = new CompletableFuture<>();
 
+			final boolean inside;
+
 			final Holder owner;
 
 			Connection connection;
@@ -250,6 +259,7 @@ class LostOwnerTests {
 			Caller task;
 
 			Job(boolean inside, Runnable work) {
+				this.inside = inside;
 				Instance instance = Contract.this.holder;
 				CompletableFuture<Boolean> written = new CompletableFuture<>();
 				Consumer<Runnable> call = (pause) -> instance.methods().now(this.key, () -> {

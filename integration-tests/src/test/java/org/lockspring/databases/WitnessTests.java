@@ -3,7 +3,6 @@ package org.lockspring.databases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -18,7 +17,6 @@ import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
-import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.leader.LeaderElection;
 import org.lockspring.testing.MariaDbServer;
 import org.lockspring.testing.UsesServer;
@@ -28,7 +26,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatException;
 
 /** The requirements of witnesses, their rows, and the limits that remain. */
 @Tag("slow")
@@ -84,47 +81,6 @@ class WitnessTests {
 			jobs.get(1).succeeds().complete(true);
 			assertOutcome(jobs.get(1).caller(), snapshot);
 			assertThat(instance.balance(2)).isEqualTo(snapshot ? 0 : 1);
-		}
-
-		/** A row of docs/limits.md, and its remedy. */
-		@Test
-		void stalledHolderIsOverwrittenOnlyInTheFirstCallWithAnAudit() {
-			Instance instance = start("jdbc");
-			Methods methods = instance.methods();
-			assertThat(
-					losesUpdate(instance, (key, work) -> methods.skipIfBusy(key, () -> instance.inTransaction(work))))
-				.isFalse();
-			methods.now(newKey(), Methods.NOTHING);
-			assertThat(losesUpdate(instance, methods::now)).isTrue();
-			assertThat(losesUpdate(instance, methods::now)).isFalse();
-		}
-
-		/** A stalled holder wakes after an SQL error has aborted the next one's claim. */
-		private boolean losesUpdate(Instance instance, BiConsumer<String, Runnable> next) {
-			String key = newKey();
-			int before = instance.balance(1);
-			Instance other = start("jdbc");
-			Holder stalled = this.callers.hold((pause) -> other.methods().skipIfBusy(key, () -> {
-				pause.run();
-				other.inTransaction(() -> other.increment(1));
-			}));
-			instance.expire(key);
-			assertThatException().isThrownBy(() -> next.accept(key, () -> {
-				try {
-					instance.jdbc().execute("SELECT 1 / 0");
-				}
-				finally {
-					instance.methods().inNewTransaction(() -> {
-						int read = instance.balance(1);
-						stalled.succeeds().complete(true);
-						stalled.caller().outcome();
-						instance.jdbc().update("UPDATE account SET balance = ? WHERE id = 1", read + 10);
-					});
-				}
-			}));
-			int added = instance.balance(1) - before;
-			assertThat(added).isGreaterThanOrEqualTo(10);
-			return added == 10 && !(stalled.caller().outcome().orElse(null) instanceof StaleFencingTokenException);
 		}
 
 		/** A row of docs/upgrading.md, and its remedy. */
@@ -273,9 +229,7 @@ class WitnessTests {
 			super(engine);
 		}
 
-		/**
-		 * Otherwise, an older holder could write once the first transaction has failed.
-		 */
+		/** Otherwise, each failure of the first transaction would fail its tasks too. */
 		@Test
 		void methodThatHasHadAFurtherTransactionCommitsItsTokenBeforeItRuns() {
 			Instance instance = start("jdbc");

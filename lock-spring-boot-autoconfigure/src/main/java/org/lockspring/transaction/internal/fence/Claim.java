@@ -6,10 +6,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.transaction.internal.OpenClaim;
+import org.lockspring.transaction.internal.TransactionConflictException;
 import org.lockspring.transaction.internal.TransactionGuard;
 
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
@@ -22,6 +24,9 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * second one would wait for the row that the first has locked, while the first may be
  * waiting for the second. So it is a <em>borrower</em>, with a {@link Loan}. If it finds
  * no claim to borrow at its commit, it becomes an owner then.
+ * <p>
+ * A borrower that begins before the token is committed can commit only if the claim that
+ * it began under has lasted: until now, or until its lender's commit.
  * <p>
  * {@link #runChecks} shows the checks before a commit in their order, and the
  * {@link ClaimPlan} which of them run.
@@ -41,6 +46,8 @@ final class Claim {
 
 	private final TransactionGuard guard;
 
+	private final CommittedTokens tokens;
+
 	private final SharedClaim own;
 
 	/** Whether the transaction has sent this claim itself. */
@@ -49,17 +56,22 @@ final class Claim {
 	/** {@code null} for an owner, and for a borrower that has deferred its claim. */
 	private @Nullable Loan loan;
 
+	/** The loan under which the transaction began, even if it has another one now. */
+	private @Nullable Loan firstLoan;
+
 	/** Whether the claim's request has looked for the inner commits of newer holders. */
 	private boolean lookedUp;
 
 	/** Whether the loan has passed all checks. */
 	private boolean loanSecured;
 
-	Claim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant) {
+	Claim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant,
+			CommittedTokens tokens) {
 		this.key = key;
 		this.openClaims = openClaims;
 		this.plan = plan;
 		this.claimant = claimant;
+		this.tokens = tokens;
 		this.guard = claimant.at(key.guard());
 		this.own = new SharedClaim(key, openClaims, claimant.lease(), plan);
 	}
@@ -79,14 +91,23 @@ final class Claim {
 			SharedClaim other = this.openClaims.get(this.key);
 			this.loan = (other != null && other.isLendable()) ? loanOf(other) : null;
 		}
-		else if (!borrow((any) -> true)) {
+		else if (!borrow(this::protectsReads)) {
 			send(this::firstClaim);
 		}
+		this.firstLoan = this.loan;
 		if (this.loan == null) {
 			return role;
 		}
 		this.loan.checks().begin(!this.plan.repeatsClaim());
 		return this.loan.isInner() ? role : Role.BORROWER;
+	}
+
+	private boolean protectsReads(Loan offered) {
+		return isTokenCommitted() || offered.lender().hasTransactionOf(this.own) || offered.watch();
+	}
+
+	private boolean isTokenCommitted() {
+		return this.tokens.contains(this.claimant.lease(), this.key.guard());
 	}
 
 	private OpenClaim firstClaim() {
@@ -104,6 +125,17 @@ final class Claim {
 	void makeAgain() {
 		if (isOwner()) {
 			send(() -> claim(true));
+			if (this.own.tenure().isBroken()) {
+				this.own.renewTenure();
+				watchSavepoints();
+			}
+		}
+	}
+
+	/** Called for a claim that is not the first statement of its transaction. */
+	void watchSavepoints() {
+		if (isOwner() && !isTokenCommitted()) {
+			Savepoints.watch(this.own.tenure());
 		}
 	}
 
@@ -124,7 +156,9 @@ final class Claim {
 		if (isOwner()) {
 			// First, because a borrower's repetition may still find the connection lost
 			close();
-			if (this.plan.repeatsClaim()) {
+			// Borrowers may rely on this commit, which PostgreSQL would also report for
+			// an aborted transaction
+			if (this.plan.repeatsClaim() || (this.own.crossesThreads() && !isTokenCommitted())) {
 				this.guard.claim(this.key.resource(), this.key.token(), Admission.PLAIN);
 			}
 		}
@@ -132,10 +166,14 @@ final class Claim {
 			send(() -> claim(false));
 			close();
 		}
+		// 2. Only now, so that a stale token gets its own exception
+		if (this.firstLoan != null && this.firstLoan.wasInterrupted(this.firstLoan.equals(this.loan))) {
+			throw interrupted();
+		}
 		if (this.loan != null && this.loan.lender().hasTransactionOf(this.own)) {
 			return; // only another resource commits now
 		}
-		// 2. Record the commit, so that older holders find it after the owner's rollback.
+		// 3. Record the commit, so that older holders find it after the owner's rollback.
 		// Recording fails if a newer holder has left a record. Otherwise, look for one
 		if (this.loan != null && this.loan.beginRecord()) {
 			this.key.guard().recordCommit(this.key.resource(), this.key.token());
@@ -143,6 +181,14 @@ final class Claim {
 		else if (this.plan.lookup() != ClaimPlan.Lookup.NEVER && !this.lookedUp) {
 			this.key.guard().checkCommits(this.key.resource(), this.key.token());
 		}
+	}
+
+	private RuntimeException interrupted() {
+		return new TransactionConflictException(
+				("The transaction relied on another one under lock %s, whose claim was undone meanwhile, as by a "
+						+ "rollback. An older holder may have changed the data that it has read")
+					.formatted(LockRequest.describe(this.claimant.lease().key())),
+				"Retry this transaction. To avoid this, acquire the lock in a method without a transaction", null);
 	}
 
 	/**
@@ -197,6 +243,7 @@ final class Claim {
 			throw ex;
 		}
 		catch (Throwable ex) {
+			this.own.tenure().end(false);
 			this.own.end();
 			throw ex;
 		}
@@ -229,11 +276,16 @@ final class Claim {
 	void restore(boolean continues) {
 		if (isOwner() && !this.own.wasRefused() && (hasInnerCommit() || continues)) {
 			this.key.guard().claimAfterRollback(this.key.resource(), this.key.token());
+			this.tokens.add(this.claimant.lease(), this.key.guard());
 		}
 	}
 
 	/** Called when the transaction has ended, or gives the claim up. */
 	void end(boolean committed) {
+		if (committed && isOwner() && !this.own.wasRefused()) {
+			this.tokens.add(this.claimant.lease(), this.key.guard());
+		}
+		this.own.tenure().end(committed);
 		this.own.end();
 		// A transaction that fails at another guard goes on, and has not closed this
 		// claim

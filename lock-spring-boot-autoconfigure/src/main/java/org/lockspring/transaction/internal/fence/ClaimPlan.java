@@ -19,11 +19,11 @@ record ClaimPlan(boolean comparesSnapshot, Lookup lookup, boolean needsRecord, b
 		boolean onAcquire = facts.contains(Fact.CLAIMS_ON_ACQUIRE);
 		// Only a committed claim survives a rollback, and keeps older holders out for
 		// good
-		boolean tokenCommitted = occasion == Occasion.BEGIN && onAcquire;
+		boolean tokenCommitted = occasion == Occasion.BEGIN && facts.contains(Fact.TOKEN_COMMITTED);
 		// Every older holder has finished before the transaction reads
 		boolean readsFreshData = switch (occasion) {
 			case SOLE -> onAcquire || facts.contains(Fact.READS_AFTER_CLAIM);
-			case BEGIN -> onAcquire;
+			case BEGIN -> tokenCommitted;
 			case INSIDE -> facts.contains(Fact.BEGAN_AFTER_CLAIM);
 		};
 		// An error or a rollback to a savepoint can undo any other claim
@@ -59,7 +59,13 @@ record ClaimPlan(boolean comparesSnapshot, Lookup lookup, boolean needsRecord, b
 		 */
 		CLAIMS_ON_ACQUIRE,
 
-		/** The transaction is known to have begun after that commit. */
+		/**
+		 * Leases claim on acquisition, and this one's token is committed at the guard: by
+		 * that claim, or by an earlier transaction.
+		 */
+		TOKEN_COMMITTED,
+
+		/** The transaction is known to have begun after the claim on acquisition. */
 		BEGAN_AFTER_CLAIM,
 
 		/** The thread may have data from before the transaction, such as JPA entities. */

@@ -45,6 +45,8 @@ final class ClaimPlanner {
 	/** The time by which all guards had committed the claim of an acquisition. */
 	private final Map<ManagedLease, Long> claimedAt = Collections.synchronizedMap(new WeakHashMap<>());
 
+	private final CommittedTokens committed = new CommittedTokens();
+
 	ClaimPlanner(boolean claimOnAcquire, BooleanSupplier keepsData) {
 		this.claimOnAcquire = claimOnAcquire;
 		this.keepsData = keepsData;
@@ -52,6 +54,10 @@ final class ClaimPlanner {
 
 	boolean claimsOnAcquire() {
 		return this.claimOnAcquire;
+	}
+
+	CommittedTokens committed() {
+		return this.committed;
 	}
 
 	/**
@@ -84,8 +90,8 @@ final class ClaimPlanner {
 
 	/**
 	 * Learn that a lease has another transaction than the one that it declares. Unless
-	 * the token is committed, an older holder can write under that transaction as soon as
-	 * the declared one has lost its claim.
+	 * the token is committed, that transaction fails whenever the declared one loses its
+	 * claim, and nothing protects a value that was read before it began.
 	 */
 	void learnOfFurtherTransaction(ManagedLease lease) {
 		// A listener after the declared transaction finds the token committed
@@ -113,6 +119,9 @@ final class ClaimPlanner {
 		}
 		if (occasion == Occasion.SOLE && this.keepsData.getAsBoolean()) {
 			facts.add(Fact.KEEPS_DATA);
+		}
+		if (occasion == Occasion.BEGIN && this.claimOnAcquire && this.committed.contains(lease, guard)) {
+			facts.add(Fact.TOKEN_COMMITTED);
 		}
 		if (occasion == Occasion.INSIDE && beganAfterClaim(lease)) {
 			facts.add(Fact.BEGAN_AFTER_CLAIM);

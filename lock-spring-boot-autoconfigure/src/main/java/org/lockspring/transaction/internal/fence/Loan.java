@@ -17,6 +17,7 @@ import org.lockspring.transaction.internal.BorrowedClaim;
 import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.LoanChecks;
+import org.lockspring.transaction.internal.OpenClaim;
 
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
@@ -28,6 +29,9 @@ import org.lockspring.transaction.internal.LoanChecks;
  * <p>
  * Only if the {@link ClaimStatus} does not decide, the borrower repeats the claim on the
  * owner's connection, which the application may be using.
+ * <p>
+ * Until the token is committed, nothing but this claim keeps older holders out. The
+ * borrower then also {@linkplain #watch watches} that it is in force from the start.
  */
 final class Loan implements BorrowedClaim {
 
@@ -49,6 +53,15 @@ final class Loan implements BorrowedClaim {
 	private @Nullable CompletableFuture<Void> pinnedUntil;
 
 	private boolean recording;
+
+	/** The lender's tenure when the borrower began; {@code null} unless it watches. */
+	private @Nullable Tenure watched;
+
+	/** The claim whose witness a borrower of another thread found when it began. */
+	private @Nullable OpenClaim witnessed;
+
+	/** Whether that witness has gone since. A repetition would hide the break. */
+	private boolean witnessGone;
 
 	private Loan(SharedClaim lender, Executor otherThreads, Function<Loan, LoanChecks> checks) {
 		this.otherThreads = otherThreads;
@@ -99,9 +112,51 @@ final class Loan implements BorrowedClaim {
 		return this.pinnedUntil != null;
 	}
 
+	/**
+	 * Begin to watch the claim, before the borrower reads.
+	 * @return {@code false} if it is not in force, as after an SQL error on PostgreSQL
+	 */
+	boolean watch() {
+		// First, so that a break during the test counts
+		Tenure tenure = this.lender.tenure();
+		if (!pin()) {
+			return false;
+		}
+		try {
+			OpenClaim claim = this.lender.claim();
+			ClaimStatus status = claim.status(lease()::isConfirmed);
+			this.watched = tenure;
+			this.witnessed = (status == ClaimStatus.HELD && !this.inner) ? claim : null;
+			return verify(status);
+		}
+		finally {
+			unpin();
+		}
+	}
+
+	/**
+	 * Return whether an older holder may have committed since {@link #watch}.
+	 * @param secured whether the borrower commits under this loan. Otherwise, the row has
+	 * passed to another transaction, and the lender must have committed the token
+	 */
+	boolean wasInterrupted(boolean secured) {
+		if (this.watched == null) {
+			return false;
+		}
+		if (secured) {
+			// A suspended owner can lose its claim only for good
+			return !this.inner && (this.witnessGone || this.watched.isBroken());
+		}
+		// The database frees the row before the lender's thread learns of the commit
+		return !this.watched.endsWithCommit(this.inner ? Duration.ZERO : MAX_WAIT);
+	}
+
 	@Override
 	public ClaimStatus status() {
-		return this.lender.claim().status(lease()::isConfirmed);
+		OpenClaim claim = (this.witnessed != null) ? this.witnessed : this.lender.claim();
+		ClaimStatus status = claim.status(lease()::isConfirmed);
+		this.witnessGone |= this.witnessed != null && status != ClaimStatus.HELD;
+		return status;
 	}
 
 	@Override
@@ -118,6 +173,7 @@ final class Loan implements BorrowedClaim {
 			case NONE -> repeat(repetition, confirmed);
 		};
 		if (!held) {
+			this.lender.tenure().end(false);
 			unpin();
 		}
 		return held;

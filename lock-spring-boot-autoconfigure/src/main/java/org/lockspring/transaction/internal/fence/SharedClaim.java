@@ -63,6 +63,9 @@ final class SharedClaim {
 	private volatile OpenClaim claim = () -> {
 	};
 
+	/** Only the owner replaces it. */
+	private volatile Tenure tenure = new Tenure();
+
 	/** The owner writes it before the state changes. */
 	private volatile @Nullable StaleFencingTokenException refusal;
 
@@ -88,6 +91,11 @@ final class SharedClaim {
 	void refuse(StaleFencingTokenException refusal) {
 		this.refusal = refusal;
 		move((state) -> (state != State.ENDED) ? State.REFUSED : state);
+	}
+
+	/** Begin a new tenure, after the owner has made an undone claim again. */
+	void renewTenure() {
+		this.tenure = new Tenure();
 	}
 
 	/** Lend the claim to no further thread, and wait for those that have pinned it. */
@@ -151,6 +159,10 @@ final class SharedClaim {
 
 	OpenClaim claim() {
 		return this.claim;
+	}
+
+	Tenure tenure() {
+		return this.tenure;
 	}
 
 	boolean wasRefused() {

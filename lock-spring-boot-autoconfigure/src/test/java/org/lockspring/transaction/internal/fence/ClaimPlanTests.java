@@ -21,17 +21,17 @@ class ClaimPlanTests {
 
 	/** The skipped check, the occasion, the fact (! if absent), and why that is safe. */
 	private static final List<Exemption> TABLE = """
-			COMPARE_SNAPSHOT | BEGIN  | CLAIMS_ON_ACQUIRE | older holders had finished before the transaction began
+			COMPARE_SNAPSHOT | BEGIN  | TOKEN_COMMITTED   | older holders had finished before the transaction began
 			COMPARE_SNAPSHOT | SOLE   | CLAIMS_ON_ACQUIRE | the same, unless the guard reads after the claim
 			COMPARE_SNAPSHOT | SOLE   | READS_AFTER_CLAIM | the snapshot begins after the wait for older holders
 			COMPARE_SNAPSHOT | INSIDE | BEGAN_AFTER_CLAIM | older holders had finished before the transaction began
 			LOOK_FOR_RECORD  | SOLE   | !KEEPS_DATA       | it reads only under its claim, so it sees an inner commit
 			LOOK_AT_COMMIT   | SOLE   | !KEEPS_DATA       | the same
-			LOOK_AT_COMMIT   | BEGIN  | CLAIMS_ON_ACQUIRE | the claim has looked, and its row lock prevents new records
-			RECORD_COMMIT    | BEGIN  | CLAIMS_ON_ACQUIRE | the token is committed, so no rollback makes it forgotten
+			LOOK_AT_COMMIT   | BEGIN  | TOKEN_COMMITTED   | the claim has looked, and its row lock prevents new records
+			RECORD_COMMIT    | BEGIN  | TOKEN_COMMITTED   | the token is committed, so no rollback makes it forgotten
 			REPEAT_CLAIM     | BEGIN  | KEEPS_FIRST_CLAIM | only the end of the transaction undoes its first statement
 			REPEAT_CLAIM     | SOLE   | KEEPS_FIRST_CLAIM | the same
-			CLAIM_AT_ONCE    | BEGIN  | CLAIMS_ON_ACQUIRE | older holders are out, and the commit checks for newer ones
+			CLAIM_AT_ONCE    | BEGIN  | TOKEN_COMMITTED   | older holders are out, and the commit checks for newer ones
 			""".lines().map((row) -> row.split(" *[|] *", -1)).map(Exemption::new).toList();
 
 	@ParameterizedTest
