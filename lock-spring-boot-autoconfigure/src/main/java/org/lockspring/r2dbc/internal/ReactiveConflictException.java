@@ -12,4 +12,15 @@ final class ReactiveConflictException extends LockUnavailableException implement
 			.formatted(resource, REMEDY), cause, true);
 	}
 
+	private ReactiveConflictException(String message) {
+		super(message, null, true);
+	}
+
+	/** Return the exception for an inner transaction whose outer one lost its claim. */
+	static ReactiveConflictException undone(String resource) {
+		return new ReactiveConflictException("An error has undone the outer transaction's claim of '" + resource
+				+ "', so an older holder may have changed the data that this one has read. Retry it, or acquire the "
+				+ "lock before the outer transaction begins");
+	}
+
 }

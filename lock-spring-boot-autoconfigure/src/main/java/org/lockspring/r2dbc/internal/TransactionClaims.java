@@ -63,6 +63,9 @@ public final class TransactionClaims {
 	/** The newest lease of each row that this transaction has locked. */
 	private final Map<String, LockLease> rows = new ConcurrentHashMap<>();
 
+	/** The rows whose token may not have been committed before this transaction. */
+	private final Set<String> uncommitted = ConcurrentHashMap.newKeySet();
+
 	/** The rows that were locked before each savepoint, innermost first. */
 	private final Deque<Set<String>> savepoints = new ConcurrentLinkedDeque<>();
 
@@ -212,10 +215,16 @@ public final class TransactionClaims {
 	private Mono<Void> claim(LockLease lease, Occasion occasion) {
 		TransactionClaims owner = owner(lease);
 		return equals(owner) ? claimHere(lease, occasion) : owner.connection.run(() -> owner.claimHere(lease, occasion))
-			.onErrorResume(this::isAborted, (ex) -> claimHere(lease, Occasion.RESTORING));
+			.onErrorResume(this::isAborted, (ex) -> claimHere(lease, Occasion.RESTORING)
+				// An older holder may have committed since this transaction began
+				.then((occasion == Occasion.REPEATING && owner.uncommitted.contains(lease.name()))
+						? Mono.error(() -> ReactiveConflictException.undone(lease.name())) : Mono.empty()));
 	}
 
 	private Mono<Void> claimHere(LockLease lease, Occasion occasion) {
+		if (occasion == Occasion.ENTERING || occasion == Occasion.RESTORING) {
+			this.uncommitted.add(lease.name());
+		}
 		return watched(Mono.defer(() -> row(lease).claim(occasion)))
 			.doOnSuccess((done) -> this.rows.put(lease.name(), lease))
 			// An error releases only the rows that were locked after the last savepoint
