@@ -32,13 +32,13 @@ class BlockingClaimTests extends ClaimContract {
 	@Override
 	Engine start(DriverManagerDataSource database, MemoryLockBackend store) {
 		JdbcFencingGuard guard = new JdbcFencingGuard(database, "memory", Duration.ofSeconds(1), Duration.ofDays(1));
-		TransactionFence fence = new TransactionFence(() -> List.of(guard), false, () -> false, new Reporter());
+		TransactionFence fence = new TransactionFence(() -> List.of(guard), false, () -> false, this.reporter);
 		JdbcTransactionManager manager = new JdbcTransactionManager(database);
 		fence.register(manager);
 		TransactionTemplate transaction = new TransactionTemplate(manager);
 		transaction.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
 		LockTemplate locks = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
-				List.of(fence, new DeferredRelease(new Reporter())));
+				List.of(fence, new DeferredRelease(new Reporter()), observations()));
 		JdbcTemplate jdbc = new JdbcTemplate(database);
 		return new Engine() {
 

@@ -11,6 +11,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,7 +28,9 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.TransactionConflict;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.observation.LockObservations;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.SqlServers;
 import org.lockspring.testing.UsesServer;
@@ -47,8 +52,22 @@ abstract class ClaimContract {
 
 	private final Map<String, Fixture> fixtures = new HashMap<>();
 
+	private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+
+	final Reporter reporter = new Reporter();
+
 	/** Return an engine whose claims wait for one second. */
 	abstract Engine start(DriverManagerDataSource database, MemoryLockBackend store);
+
+	LockObservations observations() {
+		ObservationRegistry registry = ObservationRegistry.create();
+		registry.observationConfig().observationHandler(new DefaultMeterObservationHandler(this.meters));
+		return new LockObservations(registry, null);
+	}
+
+	private long conflicts() {
+		return this.meters.find("lock.hold.conflict").counters().stream().mapToLong((one) -> (long) one.count()).sum();
+	}
 
 	@AfterAll
 	void stop() {
@@ -58,7 +77,11 @@ abstract class ClaimContract {
 	@OnBothDatabases
 	void lockAfterAReadIsRefusedForAnOldSnapshotAndCanBeRetried(String platform) {
 		Fixture given = fixture(platform);
+		long conflicts = conflicts();
 		Throwable refusal = catchThrowable(() -> given.engine().depositAfterRead(given.engine()::deposit));
+		assertThat(conflicts()).isEqualTo(conflicts + 1);
+		assertThat(this.reporter.reports()).singleElement()
+			.matches((report) -> report.remedy().contains("READ COMMITTED"));
 		assertThat(refusal).hasMessageContaining("READ COMMITTED").matches(new LockRetryPredicate());
 		assertThat(refusal).as("answered with 409").isInstanceOf(TransactionConflict.class);
 		assertThat(given.balance()).isEqualTo(1);

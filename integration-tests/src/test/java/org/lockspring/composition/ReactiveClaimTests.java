@@ -74,7 +74,7 @@ class ReactiveClaimTests extends ClaimContract {
 		TransactionalOperator transaction = TransactionalOperator
 			.create(new FencedR2dbcTransactionManager(connections, guard), definition);
 		LockTemplate template = new LockTemplate(new LockBackends(store, store), LongTtl.settings("app"),
-				List.of(new R2dbcLeaseParticipant(false, false, new Reporter())));
+				List.of(new R2dbcLeaseParticipant(false, false, this.reporter), observations()));
 		DatabaseClient client = DatabaseClient.create(connections);
 		Mono<Long> deposit = new ReactiveLockTemplate(template).execute(REQUEST, (lease) -> transaction
 			.transactional(client.sql("UPDATE account SET balance = balance + 1").fetch().rowsUpdated()));

@@ -107,6 +107,29 @@ class BorrowerTests {
 			super(Engine.MYSQL);
 		}
 
+		@ParameterizedTest
+		@ValueSource(strings = { "jdbc", "transaction" })
+		@ExtendWith(OutputCaptureExtension.class)
+		void oldSnapshotIsCountedAndItsRemedyLoggedOnceForEachTransaction(String backend, CapturedOutput output) {
+			Instance shop = backend.equals("jdbc") ? this.other : start(backend);
+			String key = newKey();
+			for (String name : List.of("order", "order", "refund")) {
+				TransactionTemplate caller = new TransactionTemplate(shop.get(PlatformTransactionManager.class));
+				caller.setName(name);
+				assertThatException().isThrownBy(() -> caller.executeWithoutResult((status) -> {
+					shop.balance(1);
+					this.callers.complete(() -> shop.methods().now(key, () -> shop.increment(1)));
+					shop.methods().now(key, () -> shop.increment(1));
+				})).isInstanceOf(TransactionConflict.class);
+			}
+			assertThat(output.getAll().lines().filter((line) -> line.contains("WARN") && line.contains("status 409")))
+				.allMatch((line) -> line.contains("before the transaction begins"))
+				.satisfiesExactly((line) -> assertThat(line).contains("'order'"),
+						(line) -> assertThat(line).contains("'refund'"));
+			assertThat(shop.get(SimpleMeterRegistry.class).find("lock.hold.conflict").counters()).map(Counter::count)
+				.containsExactly(3.0);
+		}
+
 	}
 
 	@Nested

@@ -76,6 +76,12 @@ public enum LeaseEvent {
 	/**
 	 * A resource has refused the fencing token, because a later holder has used its own.
 	 */
-	STALE
+	STALE,
+
+	/**
+	 * A transaction is refused under the lock, and can be retried: its snapshot is too
+	 * old, it has lost a deadlock, or a claim that it relied on was undone.
+	 */
+	CONFLICT
 
 }

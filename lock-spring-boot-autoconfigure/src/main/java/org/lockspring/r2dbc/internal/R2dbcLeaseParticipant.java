@@ -17,6 +17,7 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.transaction.internal.OldSnapshots;
 import org.lockspring.transaction.internal.TransactionReports;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -133,6 +134,12 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 							ex.getNewest(),
 							"the store confirms that nobody has acquired the lock since, so it has lost its counter. "
 									+ "lock.fencing.heal=true raises the counter");
+			}
+			catch (ReactiveConflictException ex) {
+				lease.acquisition().conflicted();
+				OldSnapshots.report(R2dbcLeaseParticipant.this.reporter, this.chain.getCurrentTransactionName(),
+						lease.request(), ex);
+				throw ex;
 			}
 			catch (R2dbcException ex) {
 				throw new LockUnavailableException(

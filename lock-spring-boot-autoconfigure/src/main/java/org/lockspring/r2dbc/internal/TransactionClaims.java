@@ -298,7 +298,12 @@ public final class TransactionClaims {
 			if (managed.isSent() || !hasCommitted()) {
 				managed.refuse(refusal);
 			}
-		});
+		})
+			// Observers must not block the event loop of the driver
+			.onErrorResume(ReactiveConflictException.class,
+					(conflict) -> Mono.fromRunnable(ManagedLease.of(lease).acquisition()::conflicted)
+						.subscribeOn(Schedulers.boundedElastic())
+						.then(Mono.error(conflict)));
 	}
 
 	/** Note the commit, which a later loss of a lock does not undo. */

@@ -10,6 +10,8 @@ public final class TransactionConflictException extends CannotAcquireLockExcepti
 
 	private final String problem;
 
+	private final String remedy;
+
 	/** Create an exception with the {@link #REMEDY} for a SQL database. */
 	public TransactionConflictException(String problem) {
 		this(problem, REMEDY, null);
@@ -22,6 +24,12 @@ public final class TransactionConflictException extends CannotAcquireLockExcepti
 	public TransactionConflictException(String problem, String remedy, @Nullable Throwable cause) {
 		super(problem + ". " + remedy, cause);
 		this.problem = problem;
+		this.remedy = remedy;
+	}
+
+	@Override
+	public String remedy() {
+		return this.remedy;
 	}
 
 	public TransactionConflictException withRemedy(String remedy) {

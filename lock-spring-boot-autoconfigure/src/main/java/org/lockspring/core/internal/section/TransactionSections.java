@@ -32,6 +32,7 @@ import org.lockspring.core.internal.hook.LeaseHooks;
 import org.lockspring.core.internal.lease.LeaseObservers;
 import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.internal.TransactionConflict;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew
@@ -132,6 +133,11 @@ public final class TransactionSections {
 					}));
 		}
 		catch (Throwable ex) {
+			if (ex instanceof TransactionConflict && acquired.compareAndSet(false, true)) {
+				// As with other backends, so that one meter counts all. It is one refusal
+				observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
+				observers.stream().limit(1).forEach((observer) -> observer.accept(LeaseEvent.CONFLICT));
+			}
 			end = outcome(ex, acquired.get());
 			if (end == LeaseEvent.BUSY && ex.getClass() == LockNotAcquiredException.class) {
 				throw advise((LockNotAcquiredException) ex, requests.values());

@@ -20,16 +20,20 @@ import org.lockspring.backend.TransactionLocks;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.core.internal.hook.EarlyRefresh;
+import org.lockspring.fencing.FencingToken;
+import org.lockspring.fencing.internal.TransactionConflict;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.AutoCommitDataSource;
 import org.lockspring.jdbc.internal.DatabaseAssumptions;
 import org.lockspring.jdbc.internal.RoutedDatabases;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.internal.Housekeeping;
+import org.lockspring.transaction.internal.OldSnapshots;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Locks that are rows of the table {@code lock_entry}. The first statement of the
@@ -69,6 +73,8 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 
 	private final Housekeeping housekeeping;
 
+	private final Reporter reporter;
+
 	/**
 	 * Create the locks. Does not connect.
 	 * @param dataSource the database, the same object that its transaction manager has
@@ -97,6 +103,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		this.transactions = new DeclaredTransactions(dataSource, tables, beanFactory,
 				"lock.correctness.backend is 'transaction', so the method's own transaction holds its lock", reporter);
 		this.tables = tables;
+		this.reporter = reporter;
 		this.databases = new RoutedDatabases<>(dataSource, connections,
 				(target, own) -> new Database(new KnownRows(target, own, tables), new RowQueues()));
 		this.autoCommit = new AutoCommitDataSource(dataSource, Duration.ofSeconds(5), tables);
@@ -146,7 +153,20 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 		RowAcquisition acquisition = new RowAcquisition(locks, this.dataSource, this::rows, database.rows(),
 				database.queues(), this.transactions::returnConnections);
 		return acquisition.run(EarlyRefresh.of(section).orElse(null),
-				() -> this.transactions.run(call, acquisition::lock, section));
+				() -> this.transactions.run(call, () -> lock(acquisition, locks), section));
+	}
+
+	private List<FencingToken> lock(RowAcquisition acquisition, SortedMap<String, LockRequest> locks) {
+		try {
+			return acquisition.lock();
+		}
+		catch (NotLockedException ex) {
+			if (!ex.isFirst() && ex.reason() instanceof TransactionConflict conflict) {
+				OldSnapshots.report(this.reporter, TransactionSynchronizationManager.getCurrentTransactionName(),
+						locks.values().iterator().next(), conflict);
+			}
+			throw ex;
+		}
 	}
 
 	/**
