@@ -28,7 +28,8 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * <p>
  * It does not match if the failure has left an annotated method or callback that has
  * already committed under a {@link LockMode#CORRECTNESS} lock, or an after-commit
- * callback. It cannot know of:
+ * callback. Nor does it match a lost lock after a commit under that lock. Otherwise, it
+ * cannot know of:
  * <ul>
  * <li>earlier commits outside such a method or callback: without a lock, under an
  * {@link LockMode#EFFICIENCY} lock, or under a lease from {@code acquire} or a

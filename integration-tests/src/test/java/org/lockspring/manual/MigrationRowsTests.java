@@ -243,13 +243,13 @@ class MigrationRowsTests {
 
 	@ParameterizedTest
 	@EnumSource
-	void transactionAroundUnlockRollsBackOnlyInCorrectness(LockMode mode) {
+	void transactionAroundUnlockRollsBackAfterALoss(LockMode mode) {
 		Lock lock = new IntegrationLockRegistry(this.locks, mode, LongTtl.VALUE).obtain(KEY);
 		assertThat(commits(() -> {
 			assertThat(lock.tryLock()).isTrue();
 			lock.unlock();
 			this.faults.lose(KEY);
-		})).isEqualTo(mode == LockMode.EFFICIENCY);
+		})).isFalse();
 	}
 
 	@ParameterizedTest

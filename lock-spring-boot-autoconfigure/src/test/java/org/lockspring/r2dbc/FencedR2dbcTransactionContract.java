@@ -9,6 +9,7 @@ import java.util.UUID;
 import io.r2dbc.spi.ConnectionFactory;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
@@ -27,6 +28,7 @@ import org.lockspring.fencing.GuardedResourceContract;
 import org.lockspring.fencing.HeldToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.r2dbc.internal.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
@@ -159,6 +161,28 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 		assertThatExceptionOfType(LockLostException.class)
 			.isThrownBy(() -> CurrentLock.with(lease, () -> transaction().transactional(deposit(1)).block()));
 		assertThat(balance("a").block()).isZero();
+	}
+
+	@Test
+	@Tag("extended")
+	void transactionUnderALostEfficiencyLockRollsBack() {
+		LockTemplate template = keepingTemplate();
+		ReactiveLockTemplate keeping = new ReactiveLockTemplate(template);
+		Mono<Long> losing = deposit(10)
+			.doOnNext((rows) -> template.locks().forEach((held) -> template.revoke(held.key(), held.owner(), "a test")));
+		assertThatExceptionOfType(LockLostException.class)
+			.isThrownBy(() -> keeping.execute("a", (lease) -> transaction().transactional(losing)).block());
+		assertThatExceptionOfType(LockLostException.class).isThrownBy(
+				() -> transaction().transactional(keeping.execute("b", (lease) -> deposit(10)).then(losing)).block());
+		assertThatExceptionOfType(LockOutcomeUnknownException.class).isThrownBy(() -> keeping
+			.execute("c", (lease) -> transaction().transactional(deposit(1)).then(transaction().transactional(losing)))
+			.block());
+		assertThat(balance("a").block()).isOne();
+	}
+
+	private LockTemplate keepingTemplate() {
+		return new LockTemplate(new LockBackends(this.store, this.store), LongTtl.settings("app"),
+				List.of(new R2dbcLeaseParticipant(true, false, new Reporter())));
 	}
 
 	@Test

@@ -7,7 +7,8 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The same transfers with the wrong mode: no token, and so no guard.
+ * The same transfers with the wrong mode: no token, and so no guard. Without renewal, a
+ * holder also commits if it knows that its lock has expired.
  */
 class EfficiencyTransferService extends TransferService {
 
@@ -16,7 +17,7 @@ class EfficiencyTransferService extends TransferService {
 	}
 
 	@Override
-	@DistributedLock(key = BOTH_ACCOUNTS, mode = LockMode.EFFICIENCY)
+	@DistributedLock(key = BOTH_ACCOUNTS, mode = LockMode.EFFICIENCY, autoRenew = false)
 	@Transactional
 	public Transfer transfer(String from, String to, long amount) {
 		return super.transfer(from, to, amount);

@@ -116,6 +116,9 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 			if (lease.mode() == LockMode.CORRECTNESS) {
 				open.forEach((transaction) -> claim(lease, transaction));
 			}
+			else {
+				open.forEach((transaction) -> transaction.claims().reliesOn(lease));
+			}
 		}
 
 		private void claim(ManagedLease lease, FencedTransaction transaction) {

@@ -28,6 +28,7 @@ import org.lockspring.internal.ManagedLease;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
+import org.lockspring.transaction.internal.EfficiencyLeases;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -57,6 +58,8 @@ public final class TransactionClaims {
 	 */
 	private final Map<LockLease, Long> leases = new ConcurrentHashMap<>();
 
+	private final EfficiencyLeases unfenced = new EfficiencyLeases();
+
 	/** The leases that claim on another connection. */
 	private final Set<LockLease> beside = ConcurrentHashMap.newKeySet();
 
@@ -85,10 +88,16 @@ public final class TransactionClaims {
 
 	/** Claim the tokens of the leases under which the transaction begins. */
 	public Mono<Void> begin(List<LockLease> held) {
+		held.forEach(this::reliesOn);
 		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this::add);
 		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty()
 				: this.connection.run(() -> this.connection.stayInTransaction(session())
 					.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, claimFirst(lease)))));
+	}
+
+	/** Note a lease whose known loss prevents the commit, although it has no token. */
+	void reliesOn(LockLease lease) {
+		this.unfenced.add(lease);
 	}
 
 	private Mono<Void> claimFirst(LockLease lease) {
@@ -242,6 +251,7 @@ public final class TransactionClaims {
 			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease))))
 			// The commit will fail, as it does without a lock
 			.onErrorComplete(this::isAborted)
+			.then(Mono.<Void>fromRunnable(this.unfenced::check))
 			.onErrorMap(
 					(ex) -> (ex instanceof LockLostException || ex instanceof StaleFencingTokenException)
 							&& hasCommitted(),
@@ -297,6 +307,7 @@ public final class TransactionClaims {
 		if (this.readOnly) {
 			return;
 		}
+		this.unfenced.committed();
 		for (TransactionClaims each = this.outer; each != null; each = each.outer) {
 			this.leases.keySet().forEach(each::committedInside);
 		}

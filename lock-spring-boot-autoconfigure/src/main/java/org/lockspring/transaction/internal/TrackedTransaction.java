@@ -5,11 +5,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.RetryableLockFailures;
 import org.lockspring.internal.ManagedLease;
@@ -38,6 +40,9 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 
 	/** The locks under which the transaction writes, until its outcome is known. */
 	private final List<Writer> writers = new ArrayList<>(2);
+
+	/** {@code null} while the transaction has worked under no lock. */
+	private @Nullable EfficiencyLeases unfenced;
 
 	private final List<Runnable> checks = new ArrayList<>(0);
 
@@ -111,7 +116,14 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 		for (int i = 0; i < this.checks.size(); i++) {
 			this.checks.get(i).run();
 		}
+		checkLeases();
 		this.phase = Phase.COMMITTING;
+	}
+
+	private void checkLeases() {
+		if (this.unfenced != null) {
+			this.unfenced.check();
+		}
 	}
 
 	boolean isBeginning() {
@@ -199,6 +211,13 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 		this.writers.add(new Writer(lease, fenced));
 	}
 
+	void reliesOn(LockLease lease) {
+		if (!isReadOnly()) {
+			this.unfenced = Objects.requireNonNullElseGet(this.unfenced, EfficiencyLeases::new);
+			this.unfenced.add(lease);
+		}
+	}
+
 	void lockFailed(RuntimeException failure) {
 		if (this.committed) {
 			this.callbackFailure = failure;
@@ -226,6 +245,14 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	}
 
 	@Override
+	public void beforeCommit(boolean readOnly) {
+		// Otherwise, a listener checks later, after the callbacks of others
+		if (this.status == null) {
+			checkLeases();
+		}
+	}
+
+	@Override
 	public void afterCommit() {
 		this.phase = Phase.COMPLETED;
 		this.committed = this.status != null && !this.status.isReadOnly();
@@ -245,8 +272,10 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 		this.phase = Phase.COMPLETED;
 		if (outcome != STATUS_ROLLED_BACK) {
 			this.writers.forEach((writer) -> writer.lease().committed(outcome == STATUS_COMMITTED && writer.fenced()));
+			Optional.ofNullable(this.unfenced).ifPresent(EfficiencyLeases::committed);
 		}
 		this.writers.clear();
+		this.unfenced = null;
 		if (this.callbackFailure != null && new RetryableLockFailures().test(this.callbackFailure)) {
 			this.callbackFailure
 				.addSuppressed(new LockOutcomeUnknownException("Do not repeat the call", new IllegalStateException(

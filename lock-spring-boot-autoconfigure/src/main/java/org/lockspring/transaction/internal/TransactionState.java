@@ -8,6 +8,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockMode;
 import org.lockspring.internal.ManagedLease;
 
 import org.springframework.transaction.TransactionExecution;
@@ -61,7 +63,9 @@ public final class TransactionState {
 
 	/** Note a new transaction, which is no savepoint. */
 	public void begun(TransactionStatus status) {
-		this.innermost = track(status);
+		TrackedTransaction tracked = track(status);
+		CurrentLock.leases().forEach(tracked::reliesOn);
+		this.innermost = tracked;
 		store();
 		if (this.watcher != null) {
 			this.watcher.begun(status);
@@ -332,8 +336,21 @@ public final class TransactionState {
 	 * guard checks the fencing token in it
 	 */
 	public void writesUnder(ManagedLease lease, boolean fenced) {
-		active().or(() -> callbacks().map((found) -> found.state(TrackedTransaction.class, () -> track(null))))
-			.ifPresent((tracked) -> tracked.writesUnder(lease, fenced));
+		activeOrUntracked().ifPresent((tracked) -> tracked.writesUnder(lease, fenced));
+	}
+
+	/**
+	 * Note that an EFFICIENCY lease enters the open transaction, which then does not
+	 * commit if the lock is {@linkplain EfficiencyLeases known to be lost}.
+	 */
+	public void reliesOn(ManagedLease lease) {
+		if (lease.mode() == LockMode.EFFICIENCY && canWrite()) {
+			activeOrUntracked().ifPresent((tracked) -> tracked.reliesOn(lease));
+		}
+	}
+
+	private Optional<TrackedTransaction> activeOrUntracked() {
+		return active().or(() -> callbacks().map((found) -> found.state(TrackedTransaction.class, () -> track(null))));
 	}
 
 	/**

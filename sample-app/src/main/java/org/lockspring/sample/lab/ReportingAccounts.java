@@ -27,6 +27,12 @@ class ReportingAccounts extends Accounts {
 	}
 
 	@Override
+	void storeAtOnce(String id, long balance) {
+		super.storeAtOnce(id, balance);
+		this.reporter.reportWrite("write-accepted", "Stores a balance of " + balance, null);
+	}
+
+	@Override
 	public void store(String id, long balance) {
 		super.store(id, balance);
 		FencingToken token = CurrentLock.lease().fencingToken();

@@ -31,7 +31,7 @@ class Tasks {
 	public void depositInEfficiency(String id) throws InterruptedException {
 		long balance = this.accounts.balance(id);
 		this.pause.await(); // the process is stopped here
-		this.accounts.store(id, balance + 50);
+		this.accounts.storeAtOnce(id, balance + 50);
 	}
 
 	@DistributedLock(key = "account:#{#id}", mode = LockMode.CORRECTNESS)

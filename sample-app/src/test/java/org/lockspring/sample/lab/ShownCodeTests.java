@@ -7,19 +7,20 @@ import java.util.List;
 import java.util.Map;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 class ShownCodeTests {
 
-	@ParameterizedTest
-	@ValueSource(strings = { "depositInEfficiency", "depositInCorrectness" })
-	void depositIsShownWithItsTransaction(String task) {
-		assertThat(ShownCode.of(task)).containsSubsequence("@DistributedLock", " " + task + "(", "long balance(",
-				"@Transactional\npublic void store(", "update account");
+	@Test
+	void depositIsShownWithItsWrite() {
+		assertThat(ShownCode.of("depositInCorrectness")).containsSubsequence("@DistributedLock",
+				" depositInCorrectness(", "long balance(", "@Transactional\npublic void store(", "update account");
+		assertThat(ShownCode.of("depositInEfficiency"))
+			.containsSubsequence("@DistributedLock", " depositInEfficiency(", "long balance(", "void storeAtOnce(",
+					"update account")
+			.doesNotContain("@Transactional");
 	}
 
 	@Test

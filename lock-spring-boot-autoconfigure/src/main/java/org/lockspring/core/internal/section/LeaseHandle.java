@@ -137,6 +137,11 @@ public record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Sc
 	}
 
 	@Override
+	public RuntimeException outcome(RuntimeException failure, long commitsBefore) {
+		return this.lease.outcome(failure, commitsBefore);
+	}
+
+	@Override
 	public ManagedLease acquisition() {
 		return this.lease;
 	}
