@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
+import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -18,6 +19,8 @@ import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRequest;
 import org.lockspring.core.internal.section.LeaseHandle;
+import org.lockspring.core.internal.section.TriedCallback;
+import org.lockspring.core.internal.section.UnlimitedWaits;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 
@@ -48,7 +51,9 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * even if the lock was lost. Until then, the lost lock stays bound to the thread, and in
  * {@code CORRECTNESS} every transaction of that thread is rolled back. If the lock was
  * acquired inside an open transaction, other callers get it only after that transaction
- * has ended.
+ * has ended. While the transaction keeps such a lock, {@code lock()} waits for another
+ * one only for its ttl, and then throws a {@link LockNotAcquiredException}, because two
+ * transactions could otherwise wait for each other forever.
  * <p>
  * A lock can be lost while it is held, and a {@code Lock} cannot report that before
  * {@code unlock()}. In new code, prefer {@link LockTemplate}.
@@ -63,8 +68,6 @@ import org.springframework.aop.framework.AopInfrastructureBean;
  * @since 0.1.0
  */
 public class LockRegistry implements AopInfrastructureBean {
-
-	private static final Duration MAX_WAIT = Duration.ofHours(24);
 
 	private final LockOperations operations;
 
@@ -228,7 +231,21 @@ public class LockRegistry implements AopInfrastructureBean {
 		public void lockInterruptibly() throws InterruptedException {
 			boolean locked = false;
 			while (!locked) {
-				locked = tryLock(MAX_WAIT);
+				locked = interruptibly(this::acquireWithoutLimit);
+			}
+		}
+
+		private boolean acquireWithoutLimit() {
+			try {
+				return hold(
+						Optional.of(this.registry.operations.acquire(this.request.withWaitTime(UnlimitedWaits.WAIT_TIME))));
+			}
+			catch (UnlimitedWaits.KeptLockException ex) {
+				throw ex;
+			}
+			catch (LockNotAcquiredException ex) {
+				TriedCallback.requireBusy(ex);
+				return hold(Optional.empty());
 			}
 		}
 
@@ -239,25 +256,30 @@ public class LockRegistry implements AopInfrastructureBean {
 
 		@Override
 		public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-			return tryLock(Duration.ofNanos(Math.min(Math.max(0, unit.toNanos(time)), MAX_WAIT.toNanos())));
+			long nanos = Math.min(Math.max(0, unit.toNanos(time)), UnlimitedWaits.WAIT_TIME.toNanos());
+			return interruptibly(() -> acquire(Duration.ofNanos(nanos)));
 		}
 
-		private boolean tryLock(Duration waitTime) throws InterruptedException {
+		private static boolean interruptibly(BooleanSupplier acquisition) throws InterruptedException {
 			if (Thread.interrupted()) {
 				throw new InterruptedException();
 			}
 			try {
-				return acquire(waitTime);
+				return acquisition.getAsBoolean();
 			}
 			catch (LockNotAcquiredException ex) {
-				// Only an interrupt makes tryAcquire throw this
-				Thread.interrupted();
+				if (!Thread.interrupted()) {
+					throw ex;
+				}
 				throw (InterruptedException) new InterruptedException(ex.getMessage()).initCause(ex);
 			}
 		}
 
 		private boolean acquire(Duration waitTime) {
-			Optional<LockLease> lease = this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime));
+			return hold(this.registry.operations.tryAcquire(this.request.withWaitTime(waitTime)));
+		}
+
+		private boolean hold(Optional<LockLease> lease) {
 			lease.ifPresent((acquired) -> this.registry.threads.get()
 				.held()
 				.computeIfAbsent(Side.of(this.request), (key) -> new ArrayList<>(1))

@@ -15,6 +15,7 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -178,6 +179,20 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 			.execute("c", (lease) -> transaction().transactional(deposit(1)).then(transaction().transactional(losing)))
 			.block());
 		assertThat(balance("a").block()).isOne();
+	}
+
+	@Test
+	@Tag("extended")
+	void longestWaitEndsWhileTheTransactionKeepsAnotherLock() {
+		LockTemplate template = keepingTemplate();
+		ReactiveLockTemplate keeping = new ReactiveLockTemplate(template);
+		LockRequest busy = LockRequest.of("busy").withTtl(Duration.ofMillis(50)).withWaitTime(Duration.ofHours(24));
+		try (LockLease held = template.acquireDetached(LockRequest.of("busy"))) {
+			Mono<Long> basket = keeping.execute("kept", (lease) -> deposit(1))
+				.then(keeping.execute(busy, (lease) -> deposit(1)));
+			assertThatExceptionOfType(LockNotAcquiredException.class)
+				.isThrownBy(() -> transaction().transactional(basket).block(Duration.ofSeconds(30)));
+		}
 	}
 
 	private LockTemplate keepingTemplate() {

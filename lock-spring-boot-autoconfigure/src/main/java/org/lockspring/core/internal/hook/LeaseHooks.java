@@ -3,6 +3,7 @@ package org.lockspring.core.internal.hook;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
@@ -95,8 +96,8 @@ public interface LeaseHooks extends LeaseParticipant {
 	}
 
 	/** Return the leases that this participant keeps for the calling thread. */
-	default Collection<ManagedLease> kept() {
-		return List.of();
+	default Stream<ManagedLease> kept() {
+		return Stream.empty();
 	}
 
 	/** Return the kept leases of one key. Every acquisition calls this method. */

@@ -57,7 +57,7 @@ final class BusyAdvice {
 	}
 
 	/** No holder of another lock waits for a leader, a submission or a sender. */
-	private static boolean mayBeAwaited(LockLease lease) {
+	static boolean mayBeAwaited(LockLease lease) {
 		ManagedLease managed = ManagedLease.of(lease);
 		return lease.isValid() && !managed.isSent() && !LeaderKeys.contains(lease.key())
 				&& !(managed.isFromStore() && SubmissionRequests.contains(managed.request()));
@@ -65,7 +65,8 @@ final class BusyAdvice {
 
 	/** Return the leases that participants keep for the calling thread. */
 	static Stream<ManagedLease> keptBy(List<LeaseHooks> participants) {
-		return participants.stream().flatMap((participant) -> participant.kept().stream());
+		// Unlike nested calls of flatMap, this lets a search end at its first match
+		return participants.stream().map(LeaseHooks::kept).reduce(Stream.empty(), Stream::concat);
 	}
 
 }

@@ -70,6 +70,9 @@ public final class PendingSection {
 	/** The keys whose refusal a participant has repaired. */
 	private @Nullable Set<String> repaired;
 
+	/** Whether {@link UnlimitedWaits} has shortened a wait. */
+	private boolean shortened;
+
 	/** Whether a shutdown waits for this call. */
 	private boolean asking;
 
@@ -166,7 +169,9 @@ public final class PendingSection {
 			this.current = request;
 			this.sections.prepare(request, this.call.admission());
 		}
-		for (LockRequest request : this.call.complete(this.missing, this.sections.engine().settings())) {
+		for (LockRequest wanted : this.call.complete(this.missing, this.sections.engine().settings())) {
+			LockRequest request = UnlimitedWaits.limit(wanted, this::kept);
+			this.shortened |= !request.equals(wanted);
 			this.locks.add(new PendingLock(this.sections.engine(), request, since,
 					this.caller.observer(request, this.sections::observe)));
 		}
@@ -202,6 +207,9 @@ public final class PendingSection {
 		}
 		else {
 			Throwable refusal = waiter.refusal(this::kept);
+			if (this.shortened && refusal instanceof LockNotAcquiredException busy) {
+				refusal = new UnlimitedWaits.KeptLockException(busy, this.current);
+			}
 			if (!runsWithout(refusal)) {
 				this.sections.reportRefused(this.current, refusal);
 			}

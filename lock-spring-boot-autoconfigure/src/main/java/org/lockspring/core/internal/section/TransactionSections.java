@@ -64,7 +64,8 @@ public final class TransactionSections {
 	public <T extends @Nullable Object, E extends Throwable> T execute(List<LockRequest> requests,
 			LockCallback<T, E> callback, ResultCheck results, Runnable begun) throws E {
 		SortedMap<String, LockRequest> missing = new TreeMap<>();
-		requests.forEach((request) -> missing.put(this.names.of(request.key()), this.settings.complete(request)));
+		requests.forEach((request) -> missing.put(this.names.of(request.key()),
+				UnlimitedWaits.limit(this.settings.complete(request), () -> BusyAdvice.keptBy(this.participants))));
 		TransactionLease held = null;
 		for (Map.Entry<String, LockRequest> wanted : new TreeMap<>(missing).entrySet()) {
 			TransactionLease known = findHeld(wanted.getValue().key(), wanted.getKey());
