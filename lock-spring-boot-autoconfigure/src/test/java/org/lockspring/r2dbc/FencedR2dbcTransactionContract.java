@@ -9,11 +9,13 @@ import java.util.UUID;
 import io.r2dbc.spi.ConnectionFactory;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -27,6 +29,7 @@ import org.lockspring.fencing.GuardedResourceContract;
 import org.lockspring.fencing.HeldToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
+import org.lockspring.internal.report.Reporter;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.r2dbc.internal.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
@@ -159,6 +162,42 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 		assertThatExceptionOfType(LockLostException.class)
 			.isThrownBy(() -> CurrentLock.with(lease, () -> transaction().transactional(deposit(1)).block()));
 		assertThat(balance("a").block()).isZero();
+	}
+
+	@Test
+	@Tag("extended")
+	void transactionUnderALostEfficiencyLockRollsBack() {
+		LockTemplate template = keepingTemplate();
+		ReactiveLockTemplate keeping = new ReactiveLockTemplate(template);
+		Mono<Long> losing = deposit(10)
+			.doOnNext((rows) -> template.locks().forEach((held) -> template.revoke(held.key(), held.owner(), "a test")));
+		assertThatExceptionOfType(LockLostException.class)
+			.isThrownBy(() -> keeping.execute("a", (lease) -> transaction().transactional(losing)).block());
+		assertThatExceptionOfType(LockLostException.class).isThrownBy(
+				() -> transaction().transactional(keeping.execute("b", (lease) -> deposit(10)).then(losing)).block());
+		assertThatExceptionOfType(LockOutcomeUnknownException.class).isThrownBy(() -> keeping
+			.execute("c", (lease) -> transaction().transactional(deposit(1)).then(transaction().transactional(losing)))
+			.block());
+		assertThat(balance("a").block()).isOne();
+	}
+
+	@Test
+	@Tag("extended")
+	void longestWaitEndsWhileTheTransactionKeepsAnotherLock() {
+		LockTemplate template = keepingTemplate();
+		ReactiveLockTemplate keeping = new ReactiveLockTemplate(template);
+		LockRequest busy = LockRequest.of("busy").withTtl(Duration.ofMillis(50)).withWaitTime(Duration.ofHours(24));
+		try (LockLease held = template.acquireDetached(LockRequest.of("busy"))) {
+			Mono<Long> basket = keeping.execute("kept", (lease) -> deposit(1))
+				.then(keeping.execute(busy, (lease) -> deposit(1)));
+			assertThatExceptionOfType(LockNotAcquiredException.class)
+				.isThrownBy(() -> transaction().transactional(basket).block(Duration.ofSeconds(30)));
+		}
+	}
+
+	private LockTemplate keepingTemplate() {
+		return new LockTemplate(new LockBackends(this.store, this.store), LongTtl.settings("app"),
+				List.of(new R2dbcLeaseParticipant(true, false, new Reporter())));
 	}
 
 	@Test
