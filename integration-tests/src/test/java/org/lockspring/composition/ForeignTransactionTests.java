@@ -115,12 +115,10 @@ class ForeignTransactionTests {
 
 	@Test
 	void statementsOfTheLibraryAreNotReportedUnderAnotherPrefix() {
-		Wallets.application("jdbc", Job.class)
-			.withPropertyValues("lock.tables.prefix=app_")
-			.run((context) -> {
-				context.getBean(Job.class).run(() -> context.getBean(Wallets.class).add(1));
-				assertThat(Wallets.reports(context)).isEmpty();
-			});
+		Wallets.application("jdbc", Job.class).withPropertyValues("lock.tables.prefix=app_").run((context) -> {
+			context.getBean(Job.class).run(() -> context.getBean(Wallets.class).add(1));
+			assertThat(Wallets.reports(context)).isEmpty();
+		});
 	}
 
 	private static void deposit(BeanFactory context, String kind) {

@@ -90,8 +90,10 @@ class GapTests {
 			wallets.inTransaction(() -> inSecondDatabase(context, this::secondBalance));
 			assertRefused(() -> wallets.inTransaction(() -> inSecondDatabase(context, this::empty)),
 					"no fencing guard watches");
-			assertRefused(() -> new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-				.executeWithoutResult((status) -> inSecondDatabase(context, () -> wallets.withoutTransaction(this::empty))),
+			assertRefused(
+					() -> new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
+						.executeWithoutResult(
+								(status) -> inSecondDatabase(context, () -> wallets.withoutTransaction(this::empty))),
 					"no fencing guard watches");
 			assertThat(secondBalance()).isEqualTo(100);
 		});

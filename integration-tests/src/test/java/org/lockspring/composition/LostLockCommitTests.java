@@ -61,8 +61,9 @@ class LostLockCommitTests {
 			LockRequest stalling = REQUEST.withTtl(Duration.ofMillis(200)).withMaxHold(Duration.ofMillis(10));
 			assertLost(() -> shop.locks.executeWithoutResult(stalling, (lease) -> shop.deposit(1, () -> {
 				await().until(() -> !lease.isValid());
-				CompletableFuture.runAsync(() -> shop.locks.executeWithoutResult(
-						REQUEST.withWaitTime(Duration.ofMinutes(1)), (next) -> shop.deposit(10, NOTHING)))
+				CompletableFuture
+					.runAsync(() -> shop.locks.executeWithoutResult(REQUEST.withWaitTime(Duration.ofMinutes(1)),
+							(next) -> shop.deposit(10, NOTHING)))
 					.join();
 			})));
 			assertThat(shop.balance()).isEqualTo(110);

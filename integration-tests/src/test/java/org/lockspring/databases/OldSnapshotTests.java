@@ -105,8 +105,8 @@ class OldSnapshotTests {
 		}
 
 		@ParameterizedTest
-		@ValueSource(ints = { TransactionDefinition.ISOLATION_READ_COMMITTED,
-				TransactionDefinition.ISOLATION_SERIALIZABLE })
+		@ValueSource(
+				ints = { TransactionDefinition.ISOLATION_READ_COMMITTED, TransactionDefinition.ISOLATION_SERIALIZABLE })
 		void otherIsolationLevelsWork(int isolation) {
 			TransactionTemplate order = new TransactionTemplate(this.instance.get(PlatformTransactionManager.class));
 			order.setIsolationLevel(isolation);
@@ -123,7 +123,10 @@ class OldSnapshotTests {
 			afterRead(() -> {
 				locked(LockRequest.of(newKey()).withPermits(2), () -> this.instance.increment(3));
 				locked(LockRequest.of(newKey()).withName("versioned"), () -> this.instance.increment(3));
-				ThrowingSupplier.of(() -> DataSourceUtils.getConnection(this.instance.get(DataSource.class)).unwrap(Connection.class)).get();
+				ThrowingSupplier
+					.of(() -> DataSourceUtils.getConnection(this.instance.get(DataSource.class))
+						.unwrap(Connection.class))
+					.get();
 				locked(() -> this.instance.increment(3));
 			});
 			assertThat(this.instance.balance(3)).isEqualTo(3);

@@ -180,7 +180,9 @@ class ProxyTests {
 				.filteredOn((sql) -> sql.contains("FOR SHARE NOWAIT"))
 				.hasSize(1);
 			assertThat(instance.balance(1)).isEqualTo(3);
-			assertThat(warnings(output, "spare connection")).singleElement().asString().contains("Too many connections");
+			assertThat(warnings(output, "spare connection")).singleElement()
+				.asString()
+				.contains("Too many connections");
 		}
 
 		@Test

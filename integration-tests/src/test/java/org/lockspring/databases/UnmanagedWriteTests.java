@@ -191,8 +191,9 @@ class UnmanagedWriteTests {
 		private void overtake(Instance instance, String key) {
 			instance.expire(key);
 			this.observer.update("DELETE FROM lock_fence WHERE resource LIKE ?", "%" + key + "%");
-			this.observer.update("INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) "
-					+ "SELECT ?, ?, 'successor', namespace, updated_at FROM lock_fence LIMIT 1",
+			this.observer.update(
+					"INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) "
+							+ "SELECT ?, ?, 'successor', namespace, updated_at FROM lock_fence LIMIT 1",
 					new StoredNames(Instance.NAMESPACE).of(key), Long.MAX_VALUE / 2);
 			this.observer.update("UPDATE account SET balance = 10 WHERE id = 1");
 		}

@@ -47,7 +47,7 @@ final class JournalInstance implements AutoCloseable {
 			.properties("spring.data.redis.port=" + RedisServer.shared().port(), "lock.wait-time=0",
 					"spring.datasource.hikari.auto-commit=" + (setup != Setup.NO_AUTO_COMMIT),
 					"spring.jpa.hibernate.ddl-auto=none",
-					
+
 					"lock.efficiency.backend=" + ((backend == Backend.JDBC) ? "jdbc" : "redis"),
 					(backend == Backend.DISABLED) ? "lock.enabled=false"
 							: "lock.correctness.backend=" + backend.name().toLowerCase(Locale.ROOT))

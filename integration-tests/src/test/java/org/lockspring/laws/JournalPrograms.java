@@ -65,7 +65,8 @@ final class JournalPrograms implements ProgramFamily<Step> {
 		boolean changesLevel = this.database == Database.POSTGRESQL && program.has(Access.OPEN_IN_VIEW)
 				&& program.has(Setup.NO_AUTO_COMMIT) && program.has(Step.READ) && !program.has(Level.DEFAULT);
 		// Other databases refuse a lost update themselves, but allow a stale read
-		boolean unchecked = !this.database.isInnoDb() && program.has(Journal.Mode.EFFICIENCY) && Journal.isContended(program);
+		boolean unchecked = !this.database.isInnoDb() && program.has(Journal.Mode.EFFICIENCY)
+				&& Journal.isContended(program);
 		return Journal.isValid(program) && !changesLevel && !unchecked;
 	}
 

@@ -16,7 +16,8 @@ class MySqlJournalTests extends JournalContract {
 	@ParameterizedTest
 	@ValueSource(strings = { "JDBC_TEMPLATE", "JPA", "DATA_JDBC", "MYBATIS", "JOOQ" })
 	void callerWithASnapshotIsRefused(String access) {
-		aShrunkProgramKeepsTheLaws(access + " EFFICIENCY OUTER: READ RIVAL [ WRITE ]", "refused: query on an old snapshot");
+		aShrunkProgramKeepsTheLaws(access + " EFFICIENCY OUTER: READ RIVAL [ WRITE ]",
+				"refused: query on an old snapshot");
 	}
 
 }

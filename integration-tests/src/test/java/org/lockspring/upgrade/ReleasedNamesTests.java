@@ -43,6 +43,7 @@ class ReleasedNamesTests {
 		released
 			.putAll(Map.of("lock.on-mistake", "fail", "lock.redis.fence-retention", "1h", "lock.renewal.max-hold", ""));
 		released.put("lock.fencing.mongodb.enabled", "true");
+		released.put("lock.fencing.jdbc.auto-commit", "true");
 		assertThat(released).containsEntry("lock.ttl", "30s");
 		assertThat(defaults(Release.CURRENT, REMOVED.negate())).containsAllEntriesOf(released);
 	}

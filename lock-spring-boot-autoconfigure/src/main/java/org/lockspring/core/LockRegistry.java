@@ -237,8 +237,8 @@ public class LockRegistry implements AopInfrastructureBean {
 
 		private boolean acquireWithoutLimit() {
 			try {
-				return hold(
-						Optional.of(this.registry.operations.acquire(this.request.withWaitTime(UnlimitedWaits.WAIT_TIME))));
+				return hold(Optional
+					.of(this.registry.operations.acquire(this.request.withWaitTime(UnlimitedWaits.WAIT_TIME))));
 			}
 			catch (UnlimitedWaits.KeptLockException ex) {
 				throw ex;

@@ -190,7 +190,8 @@ class LockFencingAutoConfigurationTests {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
 					.isThrownBy(() -> context.getBean(LockTemplate.class)
 						.execute(REQUEST,
-								(lease) -> transaction.execute((status) -> jdbc.update("INSERT INTO unguarded VALUES (1)"))))
+								(lease) -> transaction
+									.execute((status) -> jdbc.update("INSERT INTO unguarded VALUES (1)"))))
 					.withMessageContainingAll("no fencing guard watches its data", "lock.fencing.jdbc.data-source");
 			});
 	}

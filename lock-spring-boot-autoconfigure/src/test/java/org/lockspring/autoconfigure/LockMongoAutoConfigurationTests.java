@@ -99,9 +99,9 @@ class LockMongoAutoConfigurationTests {
 		unguarded.run((context) -> assertRefused(() -> context.getBean(Bank.class).deposit(1)));
 		unguarded.withBean(DriverManagerDataSource.class, () -> sql)
 			.withBean(TransactionTemplate.class, () -> new TransactionTemplate(new JdbcTransactionManager(sql)))
-			.run((context) -> assertRefused(() -> new Application(context).locked(() -> context
-				.getBean(TransactionTemplate.class)
-				.executeWithoutResult((status) -> context.getBean(Bank.class).deposit(1)))));
+			.run((context) -> assertRefused(
+					() -> new Application(context).locked(() -> context.getBean(TransactionTemplate.class)
+						.executeWithoutResult((status) -> context.getBean(Bank.class).deposit(1)))));
 		assertThat(balance()).isZero();
 		assertThat(this.mongo.collectionExists("lock_fence")).isFalse();
 	}
@@ -130,12 +130,12 @@ class LockMongoAutoConfigurationTests {
 
 	@Test
 	void methodThatDoesNotJoinLeavesNoClaimInItsCallersTransaction() {
-		withTwo(this.runner.withPropertyValues("lock.fencing.claim-timeout=10s")
-			.withUserConfiguration(Warehouse.class), (application, unused) -> application.transaction(() -> {
-				application.bank().write(1);
-				application.beans().getBean(Warehouse.class).take();
-				application.beans().getBean(Warehouse.class).take();
-			}));
+		withTwo(this.runner.withPropertyValues("lock.fencing.claim-timeout=10s").withUserConfiguration(Warehouse.class),
+				(application, unused) -> application.transaction(() -> {
+					application.bank().write(1);
+					application.beans().getBean(Warehouse.class).take();
+					application.beans().getBean(Warehouse.class).take();
+				}));
 		assertThat(balance()).isEqualTo(1);
 	}
 
@@ -262,7 +262,8 @@ class LockMongoAutoConfigurationTests {
 		this.withoutDatabase.withBean(MongoDatabaseFactory.class, () -> MongoServer.shared().connect(this.database))
 			.withBean(DriverManagerDataSource.class, () -> sql)
 			.withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
-			.withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(sql), (bean) -> bean.setPrimary(true))
+			.withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(sql),
+					(bean) -> bean.setPrimary(true))
 			.withBean(MongoTransactionManager.class, () -> new MongoTransactionManager(this.database))
 			.withPropertyValues("lock.correctness.backend=transaction")
 			.run((context) -> assertThat(context).hasSingleBean(MongoFencingGuard.class)

@@ -169,15 +169,18 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 	void transactionUnderALostEfficiencyLockRollsBack() {
 		LockTemplate template = keepingTemplate();
 		ReactiveLockTemplate keeping = new ReactiveLockTemplate(template);
-		Mono<Long> losing = deposit(10)
-			.doOnNext((rows) -> template.locks().forEach((held) -> template.revoke(held.key(), held.owner(), "a test")));
+		Mono<Long> losing = deposit(10).doOnNext(
+				(rows) -> template.locks().forEach((held) -> template.revoke(held.key(), held.owner(), "a test")));
 		assertThatExceptionOfType(LockLostException.class)
 			.isThrownBy(() -> keeping.execute("a", (lease) -> transaction().transactional(losing)).block());
 		assertThatExceptionOfType(LockLostException.class).isThrownBy(
 				() -> transaction().transactional(keeping.execute("b", (lease) -> deposit(10)).then(losing)).block());
-		assertThatExceptionOfType(LockOutcomeUnknownException.class).isThrownBy(() -> keeping
-			.execute("c", (lease) -> transaction().transactional(deposit(1)).then(transaction().transactional(losing)))
-			.block());
+		assertThatExceptionOfType(LockOutcomeUnknownException.class).isThrownBy(
+				() -> keeping
+					.execute("c",
+							(lease) -> transaction().transactional(deposit(1))
+								.then(transaction().transactional(losing)))
+					.block());
 		assertThat(balance("a").block()).isOne();
 	}
 

@@ -19,8 +19,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The cost of observing MySQL's connections for code without a lock. The same pool is used
- * with and without its wrapper, in turns, so that noise affects both alike.
+ * The cost of observing MySQL's connections for code without a lock. The same pool is
+ * used with and without its wrapper, in turns, so that noise affects both alike.
  */
 final class UnlockedQueries implements Workload {
 

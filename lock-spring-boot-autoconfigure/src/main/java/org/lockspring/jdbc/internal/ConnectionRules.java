@@ -4,7 +4,6 @@ import java.sql.Connection;
 import java.util.List;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
@@ -19,8 +18,7 @@ public interface ConnectionRules {
 	 * Run an auto-commit statement in a fenced transaction of its own.
 	 * @param atomic whether a failure undoes all of it anyway
 	 */
-	@Nullable Object runFenced(Connection connection, boolean atomic,
-			CurrentLock.Callback<@Nullable Object, Throwable> statement) throws Throwable;
+	@Nullable Object runFenced(Connection connection, boolean atomic, DriverCall statement) throws Throwable;
 
 	/** Claim for some leases, right before a commit that the fence has not checked. */
 	void claimBeforeCommit(Connection connection, List<ManagedLease> leases);

@@ -47,8 +47,8 @@ public final class FencedConnection implements InvocationHandler {
 	}
 
 	/**
-	 * Return the connection beneath all these wrappers, so that they do not take a call of
-	 * the library for one of the application.
+	 * Return the connection beneath all these wrappers, so that they do not take a call
+	 * of the library for one of the application.
 	 */
 	static Connection beneath(Connection connection) throws SQLException {
 		return connection.isWrapperFor(FencedConnection.class)

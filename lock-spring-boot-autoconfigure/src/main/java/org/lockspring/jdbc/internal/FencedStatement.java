@@ -33,7 +33,9 @@ final class FencedStatement implements InvocationHandler {
 		this.transaction = transaction;
 	}
 
-	/** Exempt a statement from the rules. Other wrappers may lie around the fenced one. */
+	/**
+	 * Exempt a statement from the rules. Other wrappers may lie around the fenced one.
+	 */
 	static void exempt(Statement statement) throws SQLException {
 		if (statement.isWrapperFor(FencedStatement.class)) {
 			FencedStatement fenced = statement.unwrap(FencedStatement.class);
@@ -91,7 +93,7 @@ final class FencedStatement implements InvocationHandler {
 	}
 
 	private @Nullable Object execute(SqlKind kind, Method method, Object @Nullable [] args) throws Throwable {
-		ObservedTransaction.Call call = () -> FencedConnection.call(this.target, method, args);
+		DriverCall call = () -> FencedConnection.call(this.target, method, args);
 		return this.exempt ? this.transaction.observe(kind, call) : this.transaction.execute(kind, this.target, call);
 	}
 

@@ -76,7 +76,7 @@ final class ObservedTransaction {
 	}
 
 	/** Run a statement of the application. */
-	@Nullable Object execute(SqlKind kind, Statement statement, Call call) throws Throwable {
+	@Nullable Object execute(SqlKind kind, Statement statement, DriverCall call) throws Throwable {
 		this.snapshot.before(kind);
 		List<LockLease> leases = CurrentLock.leases();
 		if (leases.isEmpty()) {
@@ -99,7 +99,7 @@ final class ObservedTransaction {
 				// In a transaction, PostgreSQL would return a cursor, which the commit
 				// closes
 				statement.setFetchSize(0);
-				return rules().runFenced(this.target, kind == SqlKind.WRITE, call::run);
+				return rules().runFenced(this.target, kind == SqlKind.WRITE, call);
 			}
 		}
 		return observe(kind, call);
@@ -131,11 +131,14 @@ final class ObservedTransaction {
 	}
 
 	private static LockLease strongest(List<LockLease> leases) {
-		return leases.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).findFirst().orElse(leases.get(0));
+		return leases.stream()
+			.filter((lease) -> lease.mode() == LockMode.CORRECTNESS)
+			.findFirst()
+			.orElse(leases.get(0));
 	}
 
 	/** Run any statement, and note its effect. */
-	@Nullable Object observe(SqlKind kind, Call call) throws Throwable {
+	@Nullable Object observe(SqlKind kind, DriverCall call) throws Throwable {
 		if (kind == SqlKind.COMMIT || kind == SqlKind.ROLLBACK) {
 			return end(kind == SqlKind.COMMIT, call);
 		}
@@ -162,14 +165,14 @@ final class ObservedTransaction {
 		}
 	}
 
-	@Nullable Object setAutoCommit(boolean on, Call call) throws Throwable {
+	@Nullable Object setAutoCommit(boolean on, DriverCall call) throws Throwable {
 		Object result = on ? end(true, call) : call.run();
 		this.turnedOff = !on;
 		return result;
 	}
 
 	/** Run a call that commits or rolls back, if a transaction is open. */
-	@Nullable Object end(boolean commits, Call call) throws Throwable {
+	@Nullable Object end(boolean commits, DriverCall call) throws Throwable {
 		if (commits && !this.writers.isEmpty() && !isCheckedByFence()) {
 			this.refused = true;
 			rules().claimBeforeCommit(this.target, List.copyOf(this.writers));
@@ -213,13 +216,6 @@ final class ObservedTransaction {
 
 	private ConnectionRules rules() {
 		return this.dataSource.rules();
-	}
-
-	/** A call of the driver. */
-	interface Call {
-
-		@Nullable Object run() throws Throwable;
-
 	}
 
 }

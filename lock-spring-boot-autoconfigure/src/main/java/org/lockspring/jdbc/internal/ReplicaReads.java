@@ -162,9 +162,9 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 		}
 
 		private boolean hasReadOnlyDataSource() {
-			return lazyProxyOf(this.dataSource)
-				.filter((lazy) -> PrivateMember.READ_ONLY_DATA_SOURCE.get(lazy)
-					.orElse(null) instanceof DataSource replica && !replica.equals(lazy.getTargetDataSource()))
+			return lazyProxyOf(this.dataSource).filter(
+					(lazy) -> PrivateMember.READ_ONLY_DATA_SOURCE.get(lazy).orElse(null) instanceof DataSource replica
+							&& !replica.equals(lazy.getTargetDataSource()))
 				.isPresent();
 		}
 

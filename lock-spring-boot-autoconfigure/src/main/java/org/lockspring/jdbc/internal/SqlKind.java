@@ -32,11 +32,13 @@ enum SqlKind {
 	/** Several statements that write, and begin or end transactions themselves. */
 	SCRIPT;
 
-	private static final List<String> MODES = List.of("AUTOCOMMIT", "ISOLATION", "TRANSACTION_ISOLATION", "TX_ISOLATION");
+	private static final List<String> MODES = List.of("AUTOCOMMIT", "ISOLATION", "TRANSACTION_ISOLATION",
+			"TX_ISOLATION");
 
 	/**
 	 * Return the kind of a text.
-	 * @param thorough otherwise, whatever begins like a query counts as one, which is faster
+	 * @param thorough otherwise, whatever begins like a query counts as one, which is
+	 * faster
 	 */
 	static SqlKind of(String sql, boolean thorough) {
 		SqlWords words = new SqlWords(sql);

@@ -64,12 +64,15 @@ final class EntityState {
 
 	/** Return a copy of the current attributes. */
 	@Nullable Object[] copy() {
-		return attributes().mapToObj((i) -> isWritten(i) ? this.types[i].deepCopy(this.current[i], this.session.getFactory()) : null).toArray();
+		return attributes()
+			.mapToObj((i) -> isWritten(i) ? this.types[i].deepCopy(this.current[i], this.session.getFactory()) : null)
+			.toArray();
 	}
 
 	/** Return whether a column has changed since a {@link #copy}. */
 	boolean differsFrom(@Nullable Object[] copy) {
-		return attributes().anyMatch((i) -> isWritten(i) && !this.values.isSame(this.types[i], copy[i], this.current[i]));
+		return attributes()
+			.anyMatch((i) -> isWritten(i) && !this.values.isSame(this.types[i], copy[i], this.current[i]));
 	}
 
 	/** Return an unchanged attribute that Hibernate takes for changed. */

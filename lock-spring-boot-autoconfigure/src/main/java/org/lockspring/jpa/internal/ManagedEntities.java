@@ -73,9 +73,10 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 	/** Return whether the open transaction has written all of it, so nobody else can. */
 	private static boolean isOwnWork(ManagedEntity managed,
 			IdentityHashMap<Object, List<PersistentCollection<?>>> collections) {
-		return EntityState.hasWrittenRow(managed.session(), managed.entry()) && collections.getOrDefault(managed.entity(), List.of())
-			.stream()
-			.allMatch(PersistentCollection::isDirectlyAccessible);
+		return EntityState.hasWrittenRow(managed.session(), managed.entry())
+				&& collections.getOrDefault(managed.entity(), List.of())
+					.stream()
+					.allMatch(PersistentCollection::isDirectlyAccessible);
 	}
 
 	/** Return the entities whose updates neither a version nor a row lock protects. */

@@ -36,12 +36,13 @@ final class UnverifiedEntities implements SessionEventListener {
 	/** Watch an entity until it is written or read again. */
 	void add(ManagedEntity managed, LockLease lease) {
 		String name = managed.entry().getEntityName();
-		add(managed, lease, null, (held) -> TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, held,
-				("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
-						+ "change of another caller")
-					.formatted(name),
-				"The entity is not refreshed because %s. Load it only under the lock, or add @Version"
-					.formatted(managed.doubts().get(0))));
+		add(managed, lease, null,
+				(held) -> TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, held,
+						("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
+								+ "change of another caller")
+							.formatted(name),
+						"The entity is not refreshed because %s. Load it only under the lock, or add @Version"
+							.formatted(managed.doubts().get(0))));
 	}
 
 	/**
@@ -119,7 +120,8 @@ final class UnverifiedEntities implements SessionEventListener {
 		try {
 			EntityState state = new EntityState(this.session, entity, watch.entry());
 			// The open transaction has written the row, so no one else can have
-			return state.isChanged() && !state.hasWrittenRow() && (watch.before() == null || state.differsFrom(watch.before()));
+			return state.isChanged() && !state.hasWrittenRow()
+					&& (watch.before() == null || state.differsFrom(watch.before()));
 		}
 		catch (RuntimeException ex) {
 			return false; // a getter fails, and so will the flush
@@ -127,8 +129,8 @@ final class UnverifiedEntities implements SessionEventListener {
 	}
 
 	@SuppressWarnings("ArrayRecordComponent") // only its identity counts
-	private record Watch(LockLease lease, EntityEntry entry, Object @Nullable [] snapshot, @Nullable Object @Nullable [] before, Function<LockLease, Report> report,
-			boolean changedUnderLock) {
+	private record Watch(LockLease lease, EntityEntry entry, Object @Nullable [] snapshot,
+			@Nullable Object @Nullable [] before, Function<LockLease, Report> report, boolean changedUnderLock) {
 
 	}
 

@@ -223,11 +223,12 @@ public final class TransactionClaims {
 
 	private Mono<Void> claim(LockLease lease, Occasion occasion) {
 		TransactionClaims owner = owner(lease);
-		return equals(owner) ? claimHere(lease, occasion) : owner.connection.run(() -> owner.claimHere(lease, occasion))
-			.onErrorResume(this::isAborted, (ex) -> claimHere(lease, Occasion.RESTORING)
-				// An older holder may have committed since this transaction began
-				.then((occasion == Occasion.REPEATING && owner.uncommitted.contains(lease.name()))
-						? Mono.error(() -> ReactiveConflictException.undone(lease.name())) : Mono.empty()));
+		return equals(owner) ? claimHere(lease, occasion)
+				: owner.connection.run(() -> owner.claimHere(lease, occasion))
+					.onErrorResume(this::isAborted, (ex) -> claimHere(lease, Occasion.RESTORING)
+						// An older holder may have committed since this transaction began
+						.then((occasion == Occasion.REPEATING && owner.uncommitted.contains(lease.name()))
+								? Mono.error(() -> ReactiveConflictException.undone(lease.name())) : Mono.empty()));
 	}
 
 	private Mono<Void> claimHere(LockLease lease, Occasion occasion) {

@@ -65,9 +65,10 @@ public final class EfficiencyLeases {
 	public void check() {
 		this.leases.forEach((lease, commitsBefore) -> {
 			if (lease.isKnownLost()) {
-				throw lease
-					.outcome(new LockLostException("Lock %s was lost before the transaction committed; it is rolled back"
-						.formatted(LockRequest.describe(lease.key()))), commitsBefore);
+				throw lease.outcome(
+						new LockLostException("Lock %s was lost before the transaction committed; it is rolled back"
+							.formatted(LockRequest.describe(lease.key()))),
+						commitsBefore);
 			}
 		});
 	}

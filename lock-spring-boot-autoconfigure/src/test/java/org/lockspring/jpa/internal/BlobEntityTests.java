@@ -89,9 +89,10 @@ class BlobEntityTests {
 					this.entities.merge(scan);
 				}))));
 		saves.forEach((name, save) -> softly
-			.assertThat(request((scan) -> softly.assertThatThrownBy(() -> save.accept(scan), "%s, %s", request.mode(), name)
-				.isInstanceOf(InvalidLockDefinitionException.class)
-				.hasMessageContainingAll("Scan", "'content'", "@Version")))
+			.assertThat(
+					request((scan) -> softly.assertThatThrownBy(() -> save.accept(scan), "%s, %s", request.mode(), name)
+						.isInstanceOf(InvalidLockDefinitionException.class)
+						.hasMessageContainingAll("Scan", "'content'", "@Version")))
 			.as("%s, %s", request.mode(), name)
 			.containsExactly(2));
 		softly.assertThat(request((scan) -> locked(request, () -> inTransaction(() -> {

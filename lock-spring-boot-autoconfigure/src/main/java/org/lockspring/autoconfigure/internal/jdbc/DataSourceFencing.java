@@ -55,8 +55,8 @@ public record DataSourceFencing(ConfigurableListableBeanFactory beanFactory,
 				.ifPresent((target) -> aware.setTargetDataSource(wrap(target, "")));
 			return bean;
 		}
-		return wrap(dataSource, ScopedProxyUtils.isScopedTarget(beanName)
-				? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName);
+		return wrap(dataSource,
+				ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName);
 	}
 
 	private DataSource wrap(DataSource target, String beanName) {

@@ -37,10 +37,11 @@ final class FencedBeans {
 	/** A final method would run on the proxy, and not on its target. */
 	static boolean canProxy(Class<?> type) {
 		Class<?> user = ClassUtils.getUserClass(type);
-		return Proxy.isProxyClass(user) || (!Modifier.isFinal(user.getModifiers())
-				&& Stream.of(user.getMethods())
+		return Proxy.isProxyClass(user)
+				|| (!Modifier.isFinal(user.getModifiers()) && Stream.of(user.getMethods())
 					.noneMatch((method) -> Modifier.isFinal(method.getModifiers())
-							&& !Modifier.isStatic(method.getModifiers()) && method.getDeclaringClass() != Object.class));
+							&& !Modifier.isStatic(method.getModifiers())
+							&& method.getDeclaringClass() != Object.class));
 	}
 
 	/** Return the class of a proxy, which a native image needs at build time. */

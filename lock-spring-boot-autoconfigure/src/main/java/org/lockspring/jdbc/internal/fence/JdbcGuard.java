@@ -139,8 +139,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	/** Return whether a claim would be refused as read-only. Does not connect. */
 	boolean isInReadOnlyTransaction() {
-		return TransactionState.current().isReadOnly()
-				&& TransactionSynchronizationManager.isActualTransactionActive()
+		return TransactionState.current().isReadOnly() && TransactionSynchronizationManager.isActualTransactionActive()
 				&& !TransactionState.current().isEnding()
 				&& TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
 	}

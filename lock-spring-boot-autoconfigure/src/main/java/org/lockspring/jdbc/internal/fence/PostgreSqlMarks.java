@@ -23,7 +23,8 @@ import org.springframework.dao.InvalidDataAccessResourceUsageException;
  * the token, and the transaction's id. The borrowers of a transaction share the lock of
  * its gate.
  * <p>
- * {@code FOR SHARE} locks no row here. It keeps a proxy from sending a query to a replica.
+ * {@code FOR SHARE} locks no row here. It keeps a proxy from sending a query to a
+ * replica.
  */
 final class PostgreSqlMarks implements MarkStatements {
 
@@ -67,7 +68,8 @@ final class PostgreSqlMarks implements MarkStatements {
 			SELECT pg_try_advisory_xact_lock(CAST(:id AS BIGINT)), pg_try_advisory_xact_lock(%1$s, :id),
 				pg_try_advisory_xact_lock_shared(%1$s, :id)
 			WHERE has_function_privilege('pg_try_advisory_lock_shared(int, int)', 'EXECUTE')
-				AND has_function_privilege('pg_advisory_unlock_shared(int, int)', 'EXECUTE') FOR SHARE""".formatted(GATE);
+				AND has_function_privilege('pg_advisory_unlock_shared(int, int)', 'EXECUTE') FOR SHARE"""
+		.formatted(GATE);
 
 	private static final String MARKS = """
 			SELECT pid, CAST(classid AS INT) AS kind, CAST(objid AS BIGINT) AS content FROM pg_locks

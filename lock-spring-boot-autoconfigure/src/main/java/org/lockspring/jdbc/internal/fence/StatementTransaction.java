@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.CurrentLock;
+import org.lockspring.jdbc.internal.DriverCall;
 import org.lockspring.jdbc.internal.LostTransactions;
 
 import org.springframework.core.InfrastructureProxy;
@@ -36,7 +36,7 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 	 * @param survivesError whether to commit what a failed statement has left, as
 	 * auto-commit would for the other rows of a batch
 	 */
-	@Nullable Object run(CurrentLock.Callback<@Nullable Object, Throwable> statement, BooleanSupplier survivesError) throws Throwable {
+	@Nullable Object run(DriverCall statement, BooleanSupplier survivesError) throws Throwable {
 		// Spring suspends all other holders itself. This is the one of a completed JPA
 		// transaction
 		Object holder = (TransactionSynchronizationManager
@@ -49,24 +49,24 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 		transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 		transaction.setName("auto-commit statement");
 		try {
-			Object result = transaction.<@Nullable Object>execute((status) -> {
+			Result result = Objects.requireNonNull(transaction.execute((status) -> {
 				try {
-					return statement.run();
+					return new Result(statement.run(), null);
 				}
 				catch (SQLException ex) {
 					if (LostTransactions.isDisconnection(ex) || !survivesError.getAsBoolean()) {
 						throw new UndeclaredThrowableException(ex);
 					}
-					return new Failure(ex);
+					return new Result(null, ex);
 				}
 				catch (Throwable ex) {
 					throw new UndeclaredThrowableException(ex);
 				}
-			});
-			if (result instanceof Failure failure) {
-				throw failure.error();
+			}));
+			if (result.error() != null) {
+				throw result.error();
 			}
-			return result;
+			return result.value();
 		}
 		catch (UndeclaredThrowableException | TransactionException ex) {
 			// The caller expects the driver's exception, also for a constraint that fails
@@ -80,7 +80,7 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 		}
 	}
 
-	private record Failure(SQLException error) {
+	private record Result(@Nullable Object value, @Nullable SQLException error) {
 	}
 
 	/** One connection, which Spring binds as that of the whole data source. */

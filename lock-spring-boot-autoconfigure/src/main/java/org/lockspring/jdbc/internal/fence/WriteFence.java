@@ -18,6 +18,7 @@ import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.ConnectionRules;
+import org.lockspring.jdbc.internal.DriverCall;
 import org.lockspring.jdbc.internal.FencedConnection;
 import org.lockspring.jdbc.internal.ForeignTransactions;
 import org.lockspring.jdbc.internal.ReplicaReads;
@@ -43,8 +44,7 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	@Override
-	public @Nullable Object runFenced(Connection connection, boolean atomic,
-			CurrentLock.Callback<@Nullable Object, Throwable> statement) throws Throwable {
+	public @Nullable Object runFenced(Connection connection, boolean atomic, DriverCall statement) throws Throwable {
 		// A database that keeps the first claim aborts its transaction after an error
 		BooleanSupplier survivesError = () -> !atomic && this.guards.current()
 			.stream()
@@ -104,7 +104,8 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	private boolean isBound(Connection connection) {
 		try {
 			return TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder bound
-					&& bound.getConnectionHandle() != null && FencedConnection.isSame(bound.getConnection(), connection);
+					&& bound.getConnectionHandle() != null
+					&& FencedConnection.isSame(bound.getConnection(), connection);
 		}
 		catch (SQLException ex) {
 			throw new UncategorizedSQLException("Inspect the open transaction", null, ex);

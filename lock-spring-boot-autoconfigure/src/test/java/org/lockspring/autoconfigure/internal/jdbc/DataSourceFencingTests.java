@@ -212,7 +212,8 @@ class DataSourceFencingTests {
 	@Test
 	@Tag("extended")
 	void writeToASecondDatabaseIsRefused() {
-		this.runner.withBean("main", DataSource.class, DataSourceFencingTests::database, (bean) -> bean.setPrimary(true))
+		this.runner
+			.withBean("main", DataSource.class, DataSourceFencingTests::database, (bean) -> bean.setPrimary(true))
 			.withBean("other", DataSource.class, DataSourceFencingTests::database)
 			.run((context) -> {
 				JdbcTemplate other = new JdbcTemplate(context.getBean("other", DataSource.class));
