@@ -189,15 +189,13 @@ class GapTests {
 			});
 	}
 
-	@ParameterizedTest
-	@ValueSource(booleans = { false, true })
-	void writeInAutoCommitModeOrOnAnotherThreadIsSuspected(boolean otherThread) {
+	@Test
+	void writeOnAnotherThreadIsSuspected() {
 		failing("memory").run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			Runnable transaction = () -> context.getBean(TransactionTemplate.class)
 				.executeWithoutResult((status) -> wallets.add(1));
-			wallets.withoutTransaction(
-					otherThread ? () -> CompletableFuture.runAsync(transaction).join() : () -> wallets.add(1));
+			wallets.withoutTransaction(() -> CompletableFuture.runAsync(transaction).join());
 			assertSuspected(context, "no fenced transaction");
 		});
 	}

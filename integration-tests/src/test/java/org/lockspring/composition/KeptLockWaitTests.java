@@ -99,6 +99,7 @@ class KeptLockWaitTests {
 		});
 	}
 
+	@SuppressWarnings("LockNotBeforeTry") // nothing lies in between
 	private static void lockAndUnlock(Lock lock) {
 		lock.lock();
 		lock.unlock();

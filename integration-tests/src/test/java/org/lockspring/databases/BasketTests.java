@@ -173,7 +173,9 @@ class BasketTests {
 			List<Instance> shop = shop();
 
 			order(shop.subList(0, 1), 1, false, Stock::efficientJoining);
-			place(shop.get(1), (stock) -> stock.efficientInCaller(1));
+			shop.get(1)
+				.get(Orders.class)
+				.placeAtReadCommitted(List.of(1), Methods.NOTHING, shop.get(1).get(Stock.class)::efficientInCaller);
 
 			assertThat(shop.get(0).reports()).singleElement()
 				.asString()
@@ -182,8 +184,7 @@ class BasketTests {
 			assertThat(shop.get(1).reports()).singleElement()
 				.asString()
 				.contains("outside the transaction")
-				.doesNotContain("deadlock", "joinTransaction")
-				.matches((report) -> report.contains("old snapshot") == (this.engine == Engine.MYSQL));
+				.doesNotContain("deadlock", "joinTransaction", "snapshot");
 		}
 
 		@Test

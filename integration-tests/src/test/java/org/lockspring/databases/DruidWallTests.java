@@ -86,7 +86,7 @@ class DruidWallTests {
 				deposit.run();
 			}));
 			assertThat(instance.balance(1)).isEqualTo(3);
-			assertThat(instance.reports()).isEmpty();
+			assertThat(instance.reports()).singleElement().asString().contains("its snapshot is older");
 		}
 
 	}

@@ -100,7 +100,7 @@ class JoinedCallerTests extends ShopFixture {
 
 	@Test
 	void runsOfOneTransactionDrawOneWarning(CapturedOutput output) {
-		Instance instance = instance(8, "redis");
+		Instance instance = instance(8, "redis", "lock.intended.old-snapshot=*");
 		Orders orders = instance.get(Orders.class);
 		IntConsumer take = instance.get(Stock.class)::efficientInCaller;
 
@@ -112,8 +112,8 @@ class JoinedCallerTests extends ShopFixture {
 		orders.place(List.of(1, 2), Methods.NOTHING, take);
 		orders.place(List.of(2), Methods.NOTHING, take);
 
-		assertThat(warnings(output)).singleElement().asString().contains("stale read");
-		assertThat(instance.reports()).singleElement().asString().contains("stale read", "can deadlock");
+		assertThat(warnings(output)).singleElement().asString().contains("ends inside the open transaction");
+		assertThat(instance.reports()).singleElement().asString().contains("can deadlock");
 	}
 
 	@Test

@@ -107,7 +107,7 @@ class RequestCountTests {
 				facade,        memory,      1,    0,     5,   10,  9
 				template,      memory,      1,    0,     5,   10,  9
 				joining,       memory,      1,    0,     6,   11,  10
-				joining,       memory,      5,    0,     17,  35,  34
+				joining,       memory,      5,    0,     17,  27,  26
 				separate,      memory,      1,    0,     4,   11,  9
 				once,          memory,      1,    0,     8,   12,  11
 				correct,       jdbc,        1,    0,     6,   11,  9

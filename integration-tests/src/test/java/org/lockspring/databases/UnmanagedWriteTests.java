@@ -13,12 +13,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.dao.DataAccessException;
@@ -120,6 +123,16 @@ class UnmanagedWriteTests {
 		void commitBesideTheLockedTransactionDoesNotWaitForIt() {
 			this.jdbc.methods().now(newKey(), () -> byHand(Connection::commit));
 			assertThat(this.jdbc.balance(1)).isEqualTo(1);
+		}
+
+		@Test
+		void commitBesideTheLockedTransactionFailsOnceTheLossIsKnown() {
+			assertThatExceptionOfType(LockLostException.class)
+				.isThrownBy(() -> this.jdbc.methods().now(newKey(), () -> byHand((connection) -> {
+					ManagedLease.of(CurrentLock.lease()).lose(new IllegalStateException("revoked"));
+					connection.commit();
+				})));
+			assertThat(this.jdbc.balance(1)).isZero();
 		}
 
 		@ParameterizedTest

@@ -96,7 +96,6 @@ abstract class JournalContract {
 			ALL_GUARDS: [ READ LOSE RIVAL WRITE ] | lost, nothing committed
 			ALL_GUARDS: [ LOSE RIVAL WRITE_SECOND ] | lost, nothing committed
 			: [ READ LOSE RIVAL STATEMENT ] | lost, nothing committed
-			EFFICIENCY OUTER READ_COMMITTED: READ RIVAL [ WRITE ] | serial
 			OUTER: [ WRITE_NEW REVOKE ] | outcome unknown
 			WITH: [ WRITE LOSE RIVAL WRITE_NEW ] | outcome unknown
 			ONCE REQUIRED: [ ROLLBACK_ONLY ] | transparent

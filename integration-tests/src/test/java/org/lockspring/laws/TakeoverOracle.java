@@ -36,8 +36,7 @@ record TakeoverOracle(Program<Step> program, TakeoverSuccessor successor, Takeov
 		boolean committed = this.successor.read != null && this.successor.failure == null;
 		List<Integer> disordered = disordered(committed);
 		if (!disordered.isEmpty()) {
-			return (this.stalled.hasUnfencedCallback && disordered.equals(List.of(TakeoverRun.CALLBACK)))
-					? Verdict.holds("limit: a callback's write is unfenced") : violates("serial order");
+			return violates("serial order");
 		}
 		Verdict outcome = outcome();
 		if (outcome.violated()) {

@@ -55,9 +55,6 @@ final class TakeoverRun implements TransactionExecutionListener {
 
 	volatile boolean stalledInTransaction;
 
-	/** Whether a callback has run under the earlier lock, and under no open claim. */
-	boolean hasUnfencedCallback;
-
 	/** Whether the holder stalls while a callback may rely on another transaction. */
 	volatile boolean exempt;
 
@@ -213,7 +210,6 @@ final class TakeoverRun implements TransactionExecutionListener {
 				}
 			});
 			case WRITE_CALLBACK -> {
-				this.hasUnfencedCallback |= this.open.isEmpty();
 				this.hasInnerCallback |= !this.open.isEmpty();
 				inCallback(() -> lockAgain(() -> append(CALLBACK, letter)));
 				// Only the transaction of another thread stays spared

@@ -366,7 +366,8 @@ class MigrationRowsTests {
 
 	/** Return whether a transaction stores its row. If not, it must report the loss. */
 	private boolean commits(Runnable inside) {
-		this.jdbc.update("DELETE FROM work");
+		// On this thread, the lost lock would refuse the statement
+		CompletableFuture.runAsync(() -> this.jdbc.update("DELETE FROM work")).join();
 		Throwable failure = catchThrowable(() -> this.transactions.executeWithoutResult((status) -> {
 			this.jdbc.update("INSERT INTO work VALUES (1)");
 			inside.run();

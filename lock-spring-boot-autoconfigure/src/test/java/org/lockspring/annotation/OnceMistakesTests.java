@@ -102,7 +102,8 @@ class OnceMistakesTests {
 	@Test
 	void foreverCountsThePeriodicRunsOfItsKey() {
 		ApplicationContextRunner webhook = application(Webhook.class).withPropertyValues(
-				"spring.datasource.url=jdbc:h2:mem:periodic;DB_CLOSE_DELAY=-1", "lock.fencing.jdbc.enabled=false");
+				"spring.datasource.url=jdbc:h2:mem:periodic;DB_CLOSE_DELAY=-1", "lock.fencing.jdbc.enabled=false",
+				"lock.intended.no-guard=*");
 		webhook.withPropertyValues("job.once=7d", "lock.intended.once-with-duration=*").run((context) -> {
 			Webhook bean = context.getBean(Webhook.class);
 			bean.pay(1);
@@ -138,7 +139,8 @@ class OnceMistakesTests {
 	@Test
 	void renamedApplicationIsToldHowToKeepItsRuns() {
 		ApplicationContextRunner application = application(Charging.class).withPropertyValues(
-				"spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1", "lock.fencing.jdbc.enabled=false");
+				"spring.datasource.url=jdbc:h2:mem:renamed;DB_CLOSE_DELAY=-1", "lock.fencing.jdbc.enabled=false",
+				"lock.intended.no-guard=*");
 		application.withPropertyValues("spring.application.name=shop")
 			.run((context) -> context.getBean(Charging.class).charge(1));
 		ApplicationContextRunner renamed = application.withPropertyValues("spring.application.name=store");

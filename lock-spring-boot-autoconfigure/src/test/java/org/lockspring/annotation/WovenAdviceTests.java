@@ -84,6 +84,9 @@ class WovenAdviceTests {
 						DataSourceTransactionManagerAutoConfiguration.class, LockFencingAutoConfiguration.class))
 				.withPropertyValues("lock.annotation.mode=aspectj", "lock.on-mistake=fail",
 						"spring.datasource.generate-unique-name=true")
+				// Spring would reuse the parent loader's proxy class, which belongs to
+				// the other copy of the library
+				.withPropertyValues("lock.fencing.jdbc.auto-commit=false")
 				.run((context) -> {
 					try {
 						result.set(context.getBean(Job.class).run(1));

@@ -386,6 +386,7 @@ class LockObservationsTests {
 		this.locks.execute(CORRECT, LockLease::isValid);
 		this.locks.execute(CORRECT, (lease) -> {
 			ManagedLease.of(lease).endedStaleTransaction();
+			ManagedLease.of(lease).conflicted();
 			return null;
 		});
 		String page = page();

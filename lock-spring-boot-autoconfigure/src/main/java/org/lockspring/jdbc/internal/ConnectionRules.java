@@ -23,6 +23,12 @@ public interface ConnectionRules {
 	/** Claim for some leases, right before a commit that the fence has not checked. */
 	void claimBeforeCommit(Connection connection, List<ManagedLease> leases);
 
+	/**
+	 * Return whether an outer transaction protects the writes of a callback. At their
+	 * commit, it could no longer be kept from a takeover for just that callback.
+	 */
+	boolean isCoveredByOuter(ManagedLease lease);
+
 	/** Check a query that a router may have sent to a replica. */
 	void checkRead(LockLease lease, Connection connection);
 

@@ -88,21 +88,20 @@ final class ObservedSnapshot implements Snapshots {
 
 	@Override
 	public Optional<LockLease> findNewer(List<? extends LockLease> leases) {
-		if (isTaken() && !this.blind && !this.readingAnyway) {
-			for (LockLease lease : leases) {
-				if (isNewer(ManagedLease.of(lease))) {
-					// The application does not have a test's transaction in production
-					return (!TestTransactions.isCurrent() && isRepeatable()) ? Optional.of(lease) : Optional.empty();
-				}
+		for (LockLease lease : leases) {
+			if (mayPrecede(lease)) {
+				// The application does not have a test's transaction in production
+				return (!TestTransactions.isCurrent() && isRepeatable()) ? Optional.of(lease) : Optional.empty();
 			}
 		}
 		return Optional.empty();
 	}
 
 	/** The claim of CORRECTNESS has an exact test. */
-	private boolean isNewer(ManagedLease lease) {
-		return lease.mode() == LockMode.EFFICIENCY && lease.acquisition().wasGrantedAfter(this.takenAt)
-				&& DataLocks.includes(lease);
+	@Override
+	public boolean mayPrecede(LockLease lease) {
+		return isTaken() && !this.blind && !this.readingAnyway && lease.mode() == LockMode.EFFICIENCY
+				&& ManagedLease.of(lease).acquisition().wasGrantedAfter(this.takenAt) && DataLocks.includes(lease);
 	}
 
 	/** At SERIALIZABLE, every query locks the newest rows. */

@@ -121,7 +121,12 @@ final class ObservedTransaction {
 	@SuppressWarnings("ReferenceEquality") // the list is kept until a lease changes
 	private void noteWrite(List<LockLease> leases) {
 		if (leases != this.lastLeases) {
-			leases.stream().filter(ObservedTransaction::needsClaim).map(ManagedLease::of).forEach(this.writers::add);
+			boolean inCallback = TransactionState.current().isCompleted();
+			leases.stream()
+				.filter(ObservedTransaction::needsClaim)
+				.map(ManagedLease::of)
+				.filter((lease) -> !(inCallback && rules().isCoveredByOuter(lease)))
+				.forEach(this.writers::add);
 			this.lastLeases = leases;
 		}
 	}

@@ -42,15 +42,14 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 	 * refreshed without losing a change. Nothing has been refreshed then
 	 */
 	List<ManagedEntity> refresh() {
-		var collections = loadedCollections();
 		Map<EntityPersister, List<ManagedEntity>> types = entities()
 			.filter((managed) -> managed.entry().isExistsInDatabase())
 			.collect(Collectors.groupingBy(ManagedEntity::persister, LinkedHashMap::new, Collectors.toList()));
-		List<ManagedEntity> all = types.values().stream().flatMap(List::stream).toList();
-		// A needless query would take the snapshot
-		if (all.stream().allMatch((managed) -> isOwnWork(managed, collections))) {
+		if (types.isEmpty()) {
 			return List.of();
 		}
+		List<ManagedEntity> all = types.values().stream().flatMap(List::stream).toList();
+		var collections = loadedCollections();
 		List<Runnable> refreshes = new ArrayList<>();
 		try (RowReader reader = new RowReader(this.session)) {
 			// After a failure, each row or collection is read by itself
@@ -70,13 +69,17 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 		return all.stream().filter((each) -> !each.doubts().isEmpty()).toList();
 	}
 
-	/** Return whether the open transaction has written all of it, so nobody else can. */
-	private static boolean isOwnWork(ManagedEntity managed,
-			IdentityHashMap<Object, List<PersistentCollection<?>>> collections) {
-		return EntityState.hasWrittenRow(managed.session(), managed.entry())
-				&& collections.getOrDefault(managed.entity(), List.of())
-					.stream()
-					.allMatch(PersistentCollection::isDirectlyAccessible);
+	/**
+	 * Return whether the open transaction has written all entities and their collections,
+	 * so that no other caller can have.
+	 */
+	boolean areOwnWork() {
+		var collections = loadedCollections();
+		return entities().filter((managed) -> managed.entry().isExistsInDatabase())
+			.allMatch((managed) -> EntityState.hasWrittenRow(this.session, managed.entry())
+					&& collections.getOrDefault(managed.entity(), List.of())
+						.stream()
+						.allMatch(PersistentCollection::isDirectlyAccessible));
 	}
 
 	/** Return the entities whose updates neither a version nor a row lock protects. */

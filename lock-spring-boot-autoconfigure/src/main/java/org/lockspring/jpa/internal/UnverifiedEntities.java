@@ -1,6 +1,8 @@
 package org.lockspring.jpa.internal;
 
 import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 import org.hibernate.SessionEventListener;
@@ -12,6 +14,7 @@ import org.lockspring.LockLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.transaction.internal.Snapshots;
 import org.lockspring.transaction.internal.TransactionReports;
 
 /**
@@ -37,25 +40,26 @@ final class UnverifiedEntities implements SessionEventListener {
 	void add(ManagedEntity managed, LockLease lease) {
 		String name = managed.entry().getEntityName();
 		add(managed, lease, null,
-				(held) -> TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, held,
+				(held) -> Optional.of(TransactionReports.of(Risk.UNVERIFIED_ENTITY, true, held,
 						("it updates a %s that was read before the lock and not refreshed, so it can overwrite the "
 								+ "change of another caller")
 							.formatted(name),
 						"The entity is not refreshed because %s. Load it only under the lock, or add @Version"
-							.formatted(managed.doubts().get(0))));
+							.formatted(managed.doubts().get(0)))));
 	}
 
 	/**
 	 * The same for an entity from an old snapshot. That is every entity of the caller, so
 	 * only the changes of the locked code count.
 	 */
-	void addFromOldSnapshot(ManagedEntity managed, LockLease lease) {
+	void addFromSnapshot(ManagedEntity managed, LockLease lease, Snapshots snapshots) {
 		Watch present = this.watches.get(managed.entity());
 		if (present != null && present.changedUnderLock()) {
 			return;
 		}
 		String action = "changes an entity " + managed.entry().getEntityName() + " from that time";
-		add(managed, lease, copy(managed), (held) -> TransactionReports.oldSnapshot(held, action));
+		add(managed, lease, copy(managed), (held) -> snapshots.findNewer(List.of(lease))
+			.map((newer) -> TransactionReports.oldSnapshot(held, action)));
 	}
 
 	private static @Nullable Object @Nullable [] copy(ManagedEntity managed) {
@@ -68,7 +72,7 @@ final class UnverifiedEntities implements SessionEventListener {
 	}
 
 	private void add(ManagedEntity managed, LockLease lease, @Nullable Object @Nullable [] before,
-			Function<LockLease, Report> report) {
+			Function<LockLease, Optional<Report>> report) {
 		this.user = Thread.currentThread();
 		EntityEntry entry = managed.entry();
 		this.watches.put(managed.entity(), new Watch(lease, entry, entry.getLoadedState(), before, report, false));
@@ -104,7 +108,7 @@ final class UnverifiedEntities implements SessionEventListener {
 				.findFirst()
 				.orElse(watch.changedUnderLock() ? watch.lease() : null);
 			if (lease != null && isChanged(entity, watch)) {
-				this.reporter.report(watch.report().apply(lease));
+				watch.report().apply(lease).ifPresent(this.reporter::report);
 			}
 		});
 	}
@@ -130,7 +134,8 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	@SuppressWarnings("ArrayRecordComponent") // only its identity counts
 	private record Watch(LockLease lease, EntityEntry entry, Object @Nullable [] snapshot,
-			@Nullable Object @Nullable [] before, Function<LockLease, Report> report, boolean changedUnderLock) {
+			@Nullable Object @Nullable [] before, Function<LockLease, Optional<Report>> report,
+			boolean changedUnderLock) {
 
 	}
 

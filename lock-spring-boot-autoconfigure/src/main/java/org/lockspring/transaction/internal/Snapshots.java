@@ -27,6 +27,9 @@ public interface Snapshots {
 	 */
 	Optional<LockLease> findNewer(List<? extends LockLease> leases);
 
+	/** Return whether {@link #findNewer} could return a lease. Sends no request. */
+	boolean mayPrecede(LockLease lease);
+
 	/** Run queries of the library, which may read an older snapshot. */
 	void readAnyway(Runnable queries);
 

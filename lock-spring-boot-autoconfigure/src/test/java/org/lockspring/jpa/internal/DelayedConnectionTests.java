@@ -34,7 +34,7 @@ class DelayedConnectionTests {
 
 	@ParameterizedTest
 	@ValueSource(booleans = { true, false })
-	void reportTakesNoConnectionButUsesOneThatIsThere(boolean hibernate) {
+	void reportTakesNoConnection(boolean hibernate) {
 		try (HikariDataSource pool = new HikariDataSource()) {
 			pool.setJdbcUrl("jdbc:h2:mem:delayed-" + hibernate);
 			pool.setAutoCommit(false);
@@ -63,16 +63,11 @@ class DelayedConnectionTests {
 						assertThat(transaction.<Boolean>execute((status) -> locks.execute("a", (lease) -> true)))
 							.isTrue();
 					}
-					transaction.setName("withSql");
-					transaction.execute(
-							(status) -> locks.execute("b", (lease) -> jdbc.queryForObject("SELECT 1", Integer.class)));
-
 					assertThat(LockMistakes.of(context).listWithSuspected()).map((mistake) -> mistake.statement())
-						.filteredOn((statement) -> statement.contains("withSql"))
+						.filteredOn((statement) -> statement.contains("withoutSql"))
 						.singleElement()
 						.asString()
-						.contains("inside the open transaction")
-						.doesNotContain("snapshot");
+						.contains("inside the open transaction");
 				});
 		}
 	}

@@ -82,7 +82,8 @@ class RoutedReadTests {
 	void efficiencyLockRefusesEveryKindOfReadFromTheReplica() {
 		new ApplicationContextRunner().withUserConfiguration(Application.class)
 			.withBean("dataSource", DataSource.class, RoutedReadTests::router)
-			.withPropertyValues("lock.namespace=routed", "lock.correctness.backend=jdbc", "lock.efficiency.backend=jdbc")
+			.withPropertyValues("lock.namespace=routed", "lock.correctness.backend=jdbc",
+					"lock.efficiency.backend=jdbc")
 			.run((context) -> {
 				Payments payments = context.getBean(Payments.class);
 				TransactionTemplate writing = context.getBean(TransactionTemplate.class);

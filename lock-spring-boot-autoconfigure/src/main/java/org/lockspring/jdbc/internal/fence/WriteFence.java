@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 import javax.sql.DataSource;
@@ -12,6 +13,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
+import org.lockspring.LockLostException;
+import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
@@ -79,25 +82,42 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	private void claim(Connection connection, ManagedLease lease) {
-		for (FencingGuard guard : this.fence.guards(lease).toList()) {
-			if (TransactionGuard.of(guard) instanceof JdbcGuard database && database.guards(this.dataSource)) {
-				lease.useToken();
-				try {
-					if (!this.fence.isCoveredByAnother(guard, lease, isBound(connection))) {
-						database.claimOn(connection, lease.name(), Objects.requireNonNull(lease.comparedToken()));
-					}
-					return;
-				}
-				catch (RuntimeException ex) {
-					noteRefusal(lease);
-					if (ex instanceof StaleFencingTokenException || TransactionState.current().status().isEmpty()) {
-						lease.lose(ex);
-					}
-					throw ex;
-				}
+		FencingGuard guard = findGuard(lease).orElse(null);
+		if (guard == null) {
+			report(ForeignTransactions.writesUnder(lease));
+			return;
+		}
+		lease.useToken();
+		try {
+			// After a release, the claim alone shows whether another holder has followed
+			if (lease.acquisition().isKnownLost()) {
+				throw new LockLostException("Lock %s was lost before its writes were committed"
+					.formatted(LockRequest.describe(lease.key())));
+			}
+			if (!this.fence.isCoveredByAnother(guard, lease, isBound(connection))) {
+				((JdbcGuard) TransactionGuard.of(guard)).claimOn(connection, lease.name(),
+						Objects.requireNonNull(lease.comparedToken()));
 			}
 		}
-		report(ForeignTransactions.writesUnder(lease));
+		catch (RuntimeException ex) {
+			noteRefusal(lease);
+			if (ex instanceof StaleFencingTokenException || TransactionState.current().status().isEmpty()) {
+				lease.lose(ex);
+			}
+			throw ex;
+		}
+	}
+
+	@Override
+	public boolean isCoveredByOuter(ManagedLease lease) {
+		return findGuard(lease).filter((guard) -> this.fence.isCoveredByOuter(guard, lease)).isPresent();
+	}
+
+	private Optional<FencingGuard> findGuard(ManagedLease lease) {
+		return this.fence.guards(lease)
+			.filter((guard) -> TransactionGuard.of(guard) instanceof JdbcGuard database
+					&& database.guards(this.dataSource))
+			.findFirst();
 	}
 
 	/** Return whether the connection is that of the thread's transaction. */

@@ -1,5 +1,6 @@
 package org.lockspring.transaction.internal.fence;
 
+import java.util.Objects;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.JoinedLocks;
 import org.lockspring.transaction.internal.TransactionState;
 
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -29,7 +31,12 @@ final class KeptLocks {
 	/** Whether the transaction has asked for a lock while it kept another. */
 	private boolean nested;
 
-	/** Whether a holder in EFFICIENCY has worked in this transaction. */
+	/** Whether the transaction declares a level above READ COMMITTED. */
+	private final boolean keepsSnapshot = Objects.requireNonNullElse(
+			TransactionSynchronizationManager.getCurrentTransactionIsolationLevel(),
+			TransactionDefinition.ISOLATION_DEFAULT) > TransactionDefinition.ISOLATION_READ_COMMITTED;
+
+	/** Whether an EFFICIENCY holder may have worked with an old snapshot. */
 	private boolean stale;
 
 	static Optional<KeptLocks> current() {
@@ -46,7 +53,7 @@ final class KeptLocks {
 		this.first = (this.first != null) ? this.first : lease;
 		this.separable &= ownTransaction;
 		// In CORRECTNESS, the claim refuses an old snapshot
-		this.stale |= !ownTransaction && lease.mode() == LockMode.EFFICIENCY;
+		this.stale |= this.keepsSnapshot && !ownTransaction && lease.mode() == LockMode.EFFICIENCY;
 	}
 
 	/** Report the transaction, once. */
