@@ -55,7 +55,7 @@ public final class DriverSessions {
 		for (Method getter : getters) {
 			Class<?> driver = getter.getDeclaringClass();
 			if (connection.isWrapperFor(driver)) {
-				return ReflectionUtils.invokeMethod(getter, FencedConnection.beneath(connection).unwrap(driver));
+				return ReflectionUtils.invokeMethod(getter, ConnectionWrapper.beneath(connection).unwrap(driver));
 			}
 		}
 		return null;

@@ -2,7 +2,6 @@ package org.lockspring.jdbc.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Locale;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -43,18 +42,8 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 		this.rules = rules;
 	}
 
-	/** Return the data source behind a wrapped bean; any other unchanged. */
-	public static DataSource beneath(DataSource dataSource) {
-		DataSource wrapper = (dataSource instanceof FencedBean bean) ? bean.fencedDataSource() : dataSource;
-		return (wrapper instanceof FencedDataSource fenced) ? fenced.obtainTargetDataSource() : dataSource;
-	}
-
 	boolean isRequested() {
 		return this.requested;
-	}
-
-	ConnectionRules rules() {
-		return this.rules.get();
 	}
 
 	@Override
@@ -77,11 +66,11 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 		// A lazy proxy would connect to answer, so its first statement asks
 		boolean observed = !CurrentLock.leases().isEmpty()
 				|| ((connection instanceof ConnectionProxy) ? this.product != Product.OTHER : learn(connection));
-		return observed ? FencedConnection.wrap(connection, this) : connection;
+		return observed ? FencedConnection.wrap(connection, this.rules, this::connected) : connection;
 	}
 
 	/** Note that a connection has reached its database. */
-	void connected(Connection connection) {
+	private void connected(Connection connection) {
 		if (!this.routes) {
 			learn(connection);
 		}
@@ -91,19 +80,14 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	private boolean learn(Connection connection) {
 		if (this.product == Product.UNKNOWN) {
 			try {
-				this.product = isInnoDb(connection) ? Product.INNODB : this.routes ? this.product : Product.OTHER;
+				this.product = ObservedSnapshot.isInnoDb(connection) ? Product.INNODB
+						: this.routes ? this.product : Product.OTHER;
 			}
 			catch (SQLException | RuntimeException ex) {
 				return false; // the application will get that error itself
 			}
 		}
 		return this.product == Product.INNODB;
-	}
-
-	/** Drivers know this without a request. */
-	static boolean isInnoDb(Connection connection) throws SQLException {
-		String name = String.valueOf(connection.getMetaData().getDatabaseProductName()).toLowerCase(Locale.ROOT);
-		return name.contains("mysql") || name.contains("mariadb");
 	}
 
 	private enum Product {

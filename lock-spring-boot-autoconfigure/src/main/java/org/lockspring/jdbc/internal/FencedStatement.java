@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
 
 /** A statement of a {@link FencedConnection}, which knows the text of each execution. */
 final class FencedStatement implements InvocationHandler {
@@ -89,12 +90,18 @@ final class FencedStatement implements InvocationHandler {
 			default -> {
 			}
 		}
-		return FencedConnection.call(this.target, method, args);
+		return DriverCall.send(this.target, method, args);
 	}
 
 	private @Nullable Object execute(SqlKind kind, Method method, Object @Nullable [] args) throws Throwable {
-		DriverCall call = () -> FencedConnection.call(this.target, method, args);
-		return this.exempt ? this.transaction.observe(kind, call) : this.transaction.execute(kind, this.target, call);
+		DriverCall call = () -> DriverCall.send(this.target, method, args);
+		if (this.exempt) {
+			return this.transaction.observe(kind, call);
+		}
+		if (!CurrentLock.leases().isEmpty()) {
+			exempt(this.target); // a router and its pools are all wrapped
+		}
+		return this.transaction.execute(kind, this.target, call);
 	}
 
 }

@@ -59,7 +59,7 @@ public final class LostTransactions {
 					+ "closed, so that the rest of the transaction cannot commit: " + error.getMessage());
 			// Some drivers ignore the abort, and one with a pool takes a close for a
 			// return
-			try (Connection physical = DataSourceUtils.getTargetConnection(FencedConnection.beneath(connection))
+			try (Connection physical = DataSourceUtils.getTargetConnection(ConnectionWrapper.beneath(connection))
 				.unwrap(Connection.class)) {
 				physical.abort(Runnable::run);
 			}

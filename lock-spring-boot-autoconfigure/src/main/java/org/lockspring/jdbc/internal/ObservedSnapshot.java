@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.core.internal.hook.DataLocks;
 import org.lockspring.internal.ManagedLease;
-import org.lockspring.transaction.internal.Snapshots;
+import org.lockspring.sql.internal.Snapshots;
 import org.lockspring.transaction.internal.TestTransactions;
 
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -108,7 +109,7 @@ final class ObservedSnapshot implements Snapshots {
 	private boolean isRepeatable() {
 		try {
 			if (this.repeatable == null) {
-				this.repeatable = FencedDataSource.isInnoDb(this.target)
+				this.repeatable = isInnoDb(this.target)
 						&& this.target.getTransactionIsolation() == Connection.TRANSACTION_REPEATABLE_READ;
 			}
 			return this.repeatable;
@@ -117,6 +118,12 @@ final class ObservedSnapshot implements Snapshots {
 			LostTransactions.failed(this.target, ex);
 			throw new UncategorizedSQLException("Ask for the isolation level", null, ex);
 		}
+	}
+
+	/** Drivers know this without a request. */
+	static boolean isInnoDb(Connection connection) throws SQLException {
+		String name = String.valueOf(connection.getMetaData().getDatabaseProductName()).toLowerCase(Locale.ROOT);
+		return name.contains("mysql") || name.contains("mariadb");
 	}
 
 	@Override

@@ -6,6 +6,7 @@ import java.sql.Statement;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -32,7 +33,7 @@ final class ObservedTransaction {
 
 	private final Connection target;
 
-	private final FencedDataSource dataSource;
+	private final Supplier<ConnectionRules> rules;
 
 	private final ObservedSnapshot snapshot;
 
@@ -56,9 +57,9 @@ final class ObservedTransaction {
 
 	private boolean refused;
 
-	ObservedTransaction(Connection target, FencedDataSource dataSource) {
+	ObservedTransaction(Connection target, Supplier<ConnectionRules> rules) {
 		this.target = target;
-		this.dataSource = dataSource;
+		this.rules = rules;
 		this.snapshot = new ObservedSnapshot(target);
 	}
 
@@ -82,8 +83,6 @@ final class ObservedTransaction {
 		if (leases.isEmpty()) {
 			return observe(kind, call);
 		}
-		// A router and its pools are all wrapped
-		FencedStatement.exempt(statement);
 		if (kind == SqlKind.QUERY) {
 			checkQuery(leases);
 		}
@@ -220,7 +219,7 @@ final class ObservedTransaction {
 	}
 
 	private ConnectionRules rules() {
-		return this.dataSource.rules();
+		return this.rules.get();
 	}
 
 }

@@ -68,7 +68,7 @@ public final class TrailingWrites {
 				// The timeout of the completed transaction must not apply
 				claims.accept(new SingleConnectionDataSource(writes, true));
 			}
-			FencedConnection.commitClaimed(writes);
+			ConnectionWrapper.commitClaimed(writes);
 			return true;
 		}
 		catch (RuntimeException | SQLException ex) {
@@ -100,7 +100,7 @@ public final class TrailingWrites {
 			second.setAutoCommit(false);
 			try {
 				claims.accept(new SingleConnectionDataSource(second, true));
-				FencedConnection.commitClaimed(writes);
+				ConnectionWrapper.commitClaimed(writes);
 			}
 			finally {
 				second.setAutoCommit(true);

@@ -14,7 +14,7 @@ import org.lockspring.LockLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.transaction.internal.Snapshots;
+import org.lockspring.sql.internal.Snapshots;
 import org.lockspring.transaction.internal.TransactionReports;
 
 /**

@@ -21,7 +21,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.DruidConnections;
-import org.lockspring.jdbc.internal.FencedDataSource;
+import org.lockspring.jdbc.internal.FencedBean;
 import org.lockspring.jdbc.internal.OwnPool;
 import org.lockspring.sql.internal.ConnectionErrors;
 
@@ -96,7 +96,8 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		if (pool == null && ClassUtils.isPresent(DRUID, loader)) {
 			pool = DataSourceUnwrapper.unwrap(wrapper, ClassUtils.resolveClassName(DRUID, loader));
 		}
-		return pool instanceof DataSource found && canCopy(FencedDataSource.beneath(found));
+		return pool instanceof DataSource found
+				&& canCopy((found instanceof FencedBean bean) ? bean.fencedDataSource().getWrappedObject() : found);
 	}
 
 	static void resume(DataSource application) {

@@ -18,7 +18,7 @@ import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
-import org.lockspring.transaction.internal.Snapshots;
+import org.lockspring.sql.internal.Snapshots;
 import org.lockspring.transaction.internal.TransactionConflictException;
 
 import org.springframework.dao.CannotAcquireLockException;

@@ -21,8 +21,8 @@ import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.ConnectionRules;
+import org.lockspring.jdbc.internal.ConnectionWrapper;
 import org.lockspring.jdbc.internal.DriverCall;
-import org.lockspring.jdbc.internal.FencedConnection;
 import org.lockspring.jdbc.internal.ForeignTransactions;
 import org.lockspring.jdbc.internal.ReplicaReads;
 import org.lockspring.transaction.internal.TransactionGuard;
@@ -125,7 +125,7 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 		try {
 			return TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder bound
 					&& bound.getConnectionHandle() != null
-					&& FencedConnection.isSame(bound.getConnection(), connection);
+					&& ConnectionWrapper.beneath(bound.getConnection()).equals(ConnectionWrapper.beneath(connection));
 		}
 		catch (SQLException ex) {
 			throw new UncategorizedSQLException("Inspect the open transaction", null, ex);

@@ -1,4 +1,4 @@
-package org.lockspring.transaction.internal;
+package org.lockspring.sql.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
