@@ -50,6 +50,7 @@ class LostLockCommitTests {
 
 	private static final LockRequest REQUEST = LockRequest.of(KEY);
 
+	@SuppressWarnings("UnnecessaryLambda") // shorter than a method reference
 	private static final Runnable NOTHING = () -> {
 	};
 
@@ -94,6 +95,7 @@ class LostLockCommitTests {
 	}
 
 	@Test
+	@SuppressWarnings("LockNotBeforeTry") // nothing runs under the lock
 	void transactionThatKeepsTheLockDoesNotCommit() {
 		run((shop) -> {
 			assertLost(() -> shop.deposit(1, () -> {

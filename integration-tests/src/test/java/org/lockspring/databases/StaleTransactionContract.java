@@ -359,10 +359,6 @@ abstract class StaleTransactionContract extends TerminationContract {
 		assertThat(this.successor.balance(1)).isEqualTo(2);
 	}
 
-	private static Stream<String> suspensions(Instance instance) {
-		return instance.reports().stream().filter((report) -> report.contains("lock.intended.suspended-transaction"));
-	}
-
 	@Test
 	void brokenConnectionOfAValidHolderIsNoLostLock() {
 		Throwable failure = catchThrowable(() -> this.stalled.methods()
