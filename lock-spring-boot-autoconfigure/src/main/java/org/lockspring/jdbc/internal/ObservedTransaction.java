@@ -83,10 +83,10 @@ final class ObservedTransaction {
 		if (leases.isEmpty()) {
 			return observe(kind, call);
 		}
-		if (kind == SqlKind.QUERY) {
-			checkQuery(leases);
+		if (kind.reads()) {
+			checkRead(kind, leases);
 		}
-		else if (kind.writes() && leases.stream().anyMatch(ObservedTransaction::needsClaim) && rules().hasGuards()) {
+		if (kind.writes() && leases.stream().anyMatch(ObservedTransaction::needsClaim) && rules().hasGuards()) {
 			boolean open = isOpen();
 			if (kind == SqlKind.SCRIPT || !(open ? willSeeCommit() : !this.modeChanged)) {
 				rules().report(ForeignTransactions.writesUnder(strongest(leases)));
@@ -104,9 +104,11 @@ final class ObservedTransaction {
 		return observe(kind, call);
 	}
 
-	private void checkQuery(List<LockLease> leases) throws SQLException {
-		this.snapshot.findNewer(leases)
-			.ifPresent((lease) -> rules().report(TransactionReports.oldSnapshot(lease, "runs a query")));
+	private void checkRead(SqlKind kind, List<LockLease> leases) throws SQLException {
+		if (kind == SqlKind.QUERY) {
+			this.snapshot.findNewer(leases)
+				.ifPresent((lease) -> rules().report(TransactionReports.oldSnapshot(lease, "runs a query")));
+		}
 		if (!isOpen() || TransactionState.current().isReadOnly()) {
 			rules().checkRead(strongest(leases), this.target);
 		}

@@ -42,7 +42,9 @@ final class ReplicaServers {
 			.dialect()
 			.text(SqlText.IS_REPLICA);
 		if (!query.isEmpty()) {
-			try (Statement statement = connection.createStatement(); ResultSet result = statement.executeQuery(query)) {
+			// A wrapper would check this query too
+			try (Statement statement = ConnectionWrapper.beneath(connection).createStatement();
+					ResultSet result = statement.executeQuery(query)) {
 				if (result.next()) {
 					return true;
 				}

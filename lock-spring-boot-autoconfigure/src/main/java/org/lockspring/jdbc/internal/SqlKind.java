@@ -5,8 +5,11 @@ import java.util.List;
 /** The effect of a statement on its transaction, as far as its text shows. */
 enum SqlKind {
 
-	/** Reads no table, or only the newest rows, with a lock. */
+	/** Neither reads nor writes rows. */
 	NEUTRAL,
+
+	/** A query without a snapshot: it names no table, or locks the newest rows. */
+	LOOKUP,
 
 	/** A plain query of a table, which reads the snapshot or takes it. */
 	QUERY,
@@ -55,10 +58,17 @@ enum SqlKind {
 		if (this == NEUTRAL || next == NEUTRAL) {
 			return (this == NEUTRAL) ? next : this;
 		}
+		if (this == LOOKUP || next == LOOKUP) {
+			return (this == LOOKUP) ? next : this;
+		}
 		if (controls() || next.controls()) {
 			return (writes() || next.writes()) ? SCRIPT : MODE;
 		}
 		return (writes() || next.writes()) ? PROGRAM : next;
+	}
+
+	boolean reads() {
+		return this == LOOKUP || this == QUERY || this == PROGRAM;
 	}
 
 	boolean writes() {
@@ -125,7 +135,7 @@ enum SqlKind {
 				default -> table |= last.equals("FROM");
 			}
 		}
-		return (table && !locks && !words.endsWith("WHERE 1 = 0")) ? QUERY : NEUTRAL;
+		return (table && !locks && !words.endsWith("WHERE 1 = 0")) ? QUERY : LOOKUP;
 	}
 
 }

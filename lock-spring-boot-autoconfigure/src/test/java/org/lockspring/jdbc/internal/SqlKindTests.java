@@ -14,13 +14,13 @@ class SqlKindTests {
 			QUERY    | select a from item
 			QUERY    | /* FOR UPDATE */ (SELECT a FROM `item` WHERE b = 'for update; delete');
 			QUERY    | WITH x AS (SELECT REPLACE(a, 'b', 'c'), INSERT(a, 1, 2, 'd') FROM item) SELECT * FROM x
-			NEUTRAL  | SELECT a FROM item FOR UPDATE SKIP LOCKED
-			NEUTRAL  | SELECT a FROM item FOR NO KEY UPDATE
-			NEUTRAL  | SELECT a FROM item LOCK IN SHARE MODE
-			NEUTRAL  | SELECT LAST_INSERT_ID()
-			NEUTRAL  | SELECT 1 FROM DUAL
-			NEUTRAL  | SELECT id FROM information_schema.processlist
-			NEUTRAL  | SELECT owner FROM lock_fence WHERE 1 = 0
+			LOOKUP   | SELECT a FROM item FOR UPDATE SKIP LOCKED
+			LOOKUP   | SELECT a FROM item FOR NO KEY UPDATE
+			LOOKUP   | SELECT a FROM item LOCK IN SHARE MODE
+			LOOKUP   | SELECT LAST_INSERT_ID()
+			LOOKUP   | SELECT 1 FROM DUAL
+			LOOKUP   | SELECT id FROM information_schema.processlist
+			LOOKUP   | SELECT owner FROM lock_fence WHERE 1 = 0
 			NEUTRAL  | ROLLBACK WORK TO SAVEPOINT a
 			NEUTRAL  | CREATE TEMPORARY TABLE a (b INT)
 			NEUTRAL  | SET NAMES utf8

@@ -1,6 +1,5 @@
 package org.lockspring.bank;
 
-import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,11 +12,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.jdbc.internal.ReplicaReads;
 import org.lockspring.testing.CurrentPostgresServer;
 import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.SqlServers;
@@ -87,13 +84,13 @@ class RoutedReadTests {
 			.run((context) -> {
 				Payments payments = context.getBean(Payments.class);
 				TransactionTemplate writing = context.getBean(TransactionTemplate.class);
-				BooleanSupplier autoCommit = () -> context.getBean(JdbcTemplate.class)
-					.execute((Connection connection) -> {
-						context.getBean(ReplicaReads.class).check(CurrentLock.lease(), connection);
-						return false;
-					});
+				BooleanSupplier procedure = () -> {
+					context.getBean(JdbcTemplate.class).execute("DO 'BEGIN END'");
+					return false;
+				};
 				for (BooleanSupplier read : List.of(payments::readsReplicaInTransaction,
-						() -> writing.execute((status) -> payments.readsReplica()), autoCommit)) {
+						() -> writing.execute((status) -> payments.readsReplica()), payments::readsReplica,
+						procedure)) {
 					assertThat(payments.efficiently(() -> on("primary", read))).isFalse();
 					assertThatExceptionOfType(InvalidLockDefinitionException.class)
 						.isThrownBy(() -> payments.efficiently(() -> on("replica", read)))
