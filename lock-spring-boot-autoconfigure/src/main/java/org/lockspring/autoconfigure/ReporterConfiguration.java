@@ -12,6 +12,10 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
@@ -27,13 +31,27 @@ class ReporterConfiguration implements AopInfrastructureBean {
 	static Reporter distributedLockReporter(Environment environment) {
 		Binder binder = Binder.get(environment);
 		Map<Risk, List<String>> intended = new EnumMap<>(Risk.class);
-		for (Risk risk : Risk.values()) {
-			binder.bind(risk.property(), Bindable.listOf(String.class)).ifBound((names) -> intended.put(risk, names));
+		if (mayDeclareIntentions(environment)) {
+			for (Risk risk : Risk.values()) {
+				binder.bind(risk.property(), Bindable.listOf(String.class))
+					.ifBound((names) -> intended.put(risk, names));
+			}
 		}
 		return new Reporter(binder.bind("lock.on-mistake", OnMistake.class).orElse(OnMistake.FAIL) == OnMistake.FAIL,
 				(risk, name) -> intended.getOrDefault(risk, List.of())
 					.stream()
 					.anyMatch((pattern) -> PatternMatchUtils.simpleMatch(pattern.strip(), name)));
+	}
+
+	/** For each list, the binder searches all names of all sources. */
+	private static boolean mayDeclareIntentions(Environment environment) {
+		ConfigurationPropertyName group = ConfigurationPropertyName.of("lock.intended");
+		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+			if (source.containsDescendantOf(group) != ConfigurationPropertyState.ABSENT) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 }

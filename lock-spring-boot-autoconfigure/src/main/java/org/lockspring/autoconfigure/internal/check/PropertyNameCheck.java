@@ -37,9 +37,9 @@ final class PropertyNameCheck {
 
 	private final ConfigurableEnvironment environment;
 
-	private final PropertyCorrections corrections;
+	/** This and the next are expensive, and only needed once a name is suspect. */
+	private final Supplier<PropertyCorrections> corrections;
 
-	/** Expensive, and only needed once a name is suspect. */
 	private final Supplier<UsedProperties> used;
 
 	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment,
@@ -54,7 +54,7 @@ final class PropertyNameCheck {
 			.toList();
 		this.environment = environment;
 
-		this.corrections = new PropertyCorrections(this.known);
+		this.corrections = SingletonSupplier.of(() -> new PropertyCorrections(this.known));
 		this.used = SingletonSupplier.of(() -> new UsedProperties(beanFactory, environment, known));
 	}
 
@@ -77,7 +77,8 @@ final class PropertyNameCheck {
 			return;
 		}
 		ConfigurationProperty property = source.getConfigurationProperty(name);
-		List<KnownProperty> meant = (property != null) ? this.corrections.of(words, property.getValue()) : List.of();
+		List<KnownProperty> meant = (property != null) ? this.corrections.get().of(words, property.getValue())
+				: List.of();
 		if (meant.isEmpty() && (property == null || !isOurs(source, property))) {
 			return;
 		}
