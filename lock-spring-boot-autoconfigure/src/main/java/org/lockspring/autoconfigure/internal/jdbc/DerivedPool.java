@@ -62,6 +62,8 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 	/** Requests share it, so that a stop does not abort their connections. */
 	private final ReadWriteLock usage = new ReentrantReadWriteLock();
 
+	private final PoolTurns turns = new PoolTurns(SIZE, Duration.ofMillis(50));
+
 	private volatile HikariDataSource pool;
 
 	/** The credentials after the last complete rotation. */
@@ -113,6 +115,7 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		if (application instanceof HikariDataSource origin) {
 			origin.copyStateTo(pool);
 			PostgreSqlLogins.limit(pool, timeout);
+			MySqlStatementCache.enable(pool);
 		}
 		else {
 			pool.setDataSource(new DruidConnections(application));
@@ -136,6 +139,10 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	@Override
 	public <T> T serve(Supplier<T> request) {
+		return this.turns.run(() -> send(request));
+	}
+
+	private <T> T send(Supplier<T> request) {
 		this.usage.readLock().lock();
 		try {
 			return request.get();

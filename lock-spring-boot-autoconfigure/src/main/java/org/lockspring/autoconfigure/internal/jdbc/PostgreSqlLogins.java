@@ -1,14 +1,11 @@
 package org.lockspring.autoconfigure.internal.jdbc;
 
 import java.time.Duration;
-import java.util.Objects;
-import java.util.Properties;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import com.zaxxer.hikari.HikariConfig;
-import com.zaxxer.hikari.util.DriverDataSource;
-import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.JdbcSession;
 
 /**
@@ -34,27 +31,16 @@ final class PostgreSqlLogins {
 	 */
 	static void limit(HikariConfig pool, Duration timeout) {
 		Matcher url = URL.matcher(String.valueOf(pool.getJdbcUrl()));
-		if (!url.lookingAt() || pool.getDataSource() != null || pool.getDataSourceClassName() != null
-				|| setting(pool, LOGIN_TIMEOUT) != null) {
+		DriverProperties driver = new DriverProperties(pool);
+		if (!url.lookingAt() || !driver.areUsed() || driver.get(LOGIN_TIMEOUT) != null) {
 			return;
 		}
-		String connect = String.valueOf(setting(pool, "connectTimeout"));
+		String connect = String.valueOf(driver.get("connectTimeout"));
 		long perHost = Math.max(Math.max(LEAST_TIMEOUT, JdbcSession.seconds(timeout)),
 				connect.matches("\\d{1,9}") ? Integer.parseInt(connect) : 0);
 		// The limit covers all hosts, and the last must be reached if the others are gone
 		long hosts = url.group(1).split(",", -1).length;
-		// The pool shares its properties with the application's, and its URL identifies
-		// the database to takeovers, so neither may change
-		Properties properties = new Properties();
-		properties.putAll(pool.getDataSourceProperties());
-		properties.setProperty(LOGIN_TIMEOUT, Long.toString(perHost * hosts));
-		pool.setDataSource(new DriverDataSource(pool.getJdbcUrl(), pool.getDriverClassName(), properties,
-				pool.getUsername(), pool.getPassword()));
-	}
-
-	private static @Nullable String setting(HikariConfig pool, String name) {
-		Matcher parameter = Pattern.compile("[?&]" + name + "=([^&]*)").matcher(pool.getJdbcUrl());
-		return parameter.find() ? parameter.group(1) : Objects.toString(pool.getDataSourceProperties().get(name), null);
+		driver.add(Map.of(LOGIN_TIMEOUT, Long.toString(perHost * hosts)));
 	}
 
 }
