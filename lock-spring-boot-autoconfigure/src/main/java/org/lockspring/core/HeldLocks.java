@@ -1,5 +1,6 @@
 package org.lockspring.core;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockHolder;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.backend.internal.BulkRequests;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.internal.queue.LockCoordinator;
 import org.lockspring.core.internal.queue.Owners;
@@ -50,10 +52,15 @@ public final class HeldLocks {
 	 * the store chooses
 	 */
 	public List<HeldLock> list(int limit) {
+		return read(limit).stream().map(Listed::describe).toList();
+	}
+
+	List<Listed> read(int limit) {
 		return this.backends.stream()
-			.flatMap((
-					backend) -> backend.findAll(this.names.prefix(), limit).stream().map((lock) -> held(backend, lock)))
-			.sorted(Comparator.comparing(HeldLock::key))
+			.flatMap((backend) -> backend.findAll(this.names.prefix(), limit)
+				.stream()
+				.map((lock) -> listed(backend, lock)))
+			.sorted(Comparator.comparing(Listed::key))
 			.toList();
 	}
 
@@ -65,8 +72,23 @@ public final class HeldLocks {
 	public Optional<HeldLock> find(String key) {
 		String name = this.names.of(key);
 		return this.backends.stream()
-			.flatMap((backend) -> Stream.ofNullable(backend.find(name)).map((lock) -> held(backend, lock)))
+			.flatMap((backend) -> Stream.ofNullable(backend.find(name)).map((lock) -> listed(backend, lock).describe()))
 			.findFirst();
+	}
+
+	/** Return how many of some locks nobody holds. */
+	int countFree(List<String> keys) {
+		List<String> free = new ArrayList<>(keys);
+		free.replaceAll(this.names::of);
+		for (LockBackend backend : this.backends) {
+			if (backend instanceof BulkRequests bulk && bulk.isWorthLookingUp(free)) {
+				free.removeAll(LockCoordinator.join(bulk.held(List.copyOf(free))));
+			}
+			else {
+				free.removeIf((name) -> backend.find(name) != null);
+			}
+		}
+		return free.size();
 	}
 
 	/**
@@ -85,9 +107,18 @@ public final class HeldLocks {
 		});
 	}
 
-	private HeldLock held(LockBackend backend, StoredLock lock) {
-		return new HeldLock(this.names.key(lock.name()), lock.name(), backend.name(), lock.owner(),
-				Owners.holder(lock.owner(), lock.remaining()), lock.token());
+	private Listed listed(LockBackend backend, StoredLock lock) {
+		return new Listed(this.names.key(lock.name()), backend.name(), lock);
+	}
+
+	/** A lock whose owner has not been parsed, which costs more than reading it. */
+	record Listed(String key, String backend, StoredLock lock) {
+
+		HeldLock describe() {
+			return new HeldLock(this.key, this.lock.name(), this.backend, this.lock.owner(),
+					Owners.holder(this.lock.owner(), this.lock.remaining()), this.lock.token());
+		}
+
 	}
 
 	/**

@@ -233,8 +233,8 @@ public interface LockOperations {
 	}
 
 	/**
-	 * Ask the store how many permits of a lock in EFFICIENCY are free. It is asked for
-	 * one permit after the other, so the result is an estimate while callers come and go.
+	 * Ask the store how many permits of a lock in EFFICIENCY are free. The result is an
+	 * estimate while callers come and go.
 	 * @param key the key of the lock
 	 * @param permits the number of permits that its callers use, 1 to 100
 	 * @return from zero to that number

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
@@ -21,11 +20,7 @@ import org.lockspring.backend.StoredLock;
  */
 record EntryReader(BiFunction<String, String, List<?>> server) {
 
-	/**
-	 * The owner, the number of a repeated attempt of Redlock, and the token. Another
-	 * program may have written anything.
-	 */
-	private static final Pattern VALUE = Pattern.compile("(.*?)(?:-[2-9])?(?::(\\d{1,18}))?", Pattern.DOTALL);
+	private static final int MAX_TOKEN_DIGITS = 18;
 
 	private static final Pattern SPECIAL = Pattern.compile("[*?\\[\\]\\\\]");
 
@@ -59,15 +54,12 @@ record EntryReader(BiFunction<String, String, List<?>> server) {
 		List<?> answer = this.server.apply(cursor, pattern);
 		for (int i = 1; i < answer.size(); i += 3) {
 			String name = text(answer.get(i));
-			Matcher value = value(answer.get(i + 1));
 			long left = (Long) answer.get(i + 2);
 			if (left == UNREADABLE) {
 				locks.computeIfAbsent(name, lookUp);
 				continue;
 			}
-			locks.put(name,
-					new StoredLock(name, value.group(1), (value.group(2) != null) ? Long.valueOf(value.group(2)) : null,
-							(left > 0) ? Duration.ofMillis(left) : null));
+			locks.put(name, parse(name, text(answer.get(i + 1)), left));
 		}
 		return text(answer.get(0));
 	}
@@ -76,14 +68,34 @@ record EntryReader(BiFunction<String, String, List<?>> server) {
 	 * Return the owner in the answer {@link LockScript#BUSY}.
 	 */
 	static String owner(List<?> busy) {
-		return value(busy.get(1)).group(1);
+		return ownerIn(busy.get(1));
 	}
 
-	private static Matcher value(Object value) {
-		Matcher matcher = VALUE.matcher(text(value));
-		// Matches every text
-		matcher.matches();
-		return matcher;
+	/** Return the owner in the value of an entry. */
+	static String ownerIn(Object value) {
+		return parse("", text(value), 0).owner();
+	}
+
+	/**
+	 * Split a value into the owner, the number of a repeated attempt of Redlock, and the
+	 * token. Another program may have written anything. A pattern would take most of the
+	 * time of a long list.
+	 */
+	private static StoredLock parse(String name, String value, long left) {
+		int digits = value.length();
+		while (digits > 0 && isBetween(value.charAt(digits - 1), '0', '9')) {
+			digits--;
+		}
+		boolean fenced = digits < value.length() && value.length() - digits <= MAX_TOKEN_DIGITS
+				&& value.startsWith(":", digits - 1);
+		int end = fenced ? digits - 1 : value.length();
+		boolean repeated = value.startsWith("-", end - 2) && isBetween(value.charAt(end - 1), '2', '9');
+		return new StoredLock(name, value.substring(0, repeated ? end - 2 : end),
+				fenced ? Long.valueOf(value.substring(digits)) : null, (left > 0) ? Duration.ofMillis(left) : null);
+	}
+
+	private static boolean isBetween(char c, char first, char last) {
+		return c >= first && c <= last;
 	}
 
 	private static String text(Object value) {

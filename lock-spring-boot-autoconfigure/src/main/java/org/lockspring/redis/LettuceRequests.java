@@ -3,6 +3,7 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -42,6 +43,11 @@ final class LettuceRequests {
 	static Request<Boolean> set(byte[] key, byte[] value, long ttlMillis) {
 		return (commands) -> limit(commands, commands.set(key, value, SetArgs.Builder.nx().px(ttlMillis)))
 			.thenApply(Objects::nonNull);
+	}
+
+	static Request<Optional<byte[]>> setAndGet(byte[] key, byte[] value, long ttlMillis) {
+		return (commands) -> limit(commands, commands.setGet(key, value, SetArgs.Builder.nx().px(ttlMillis)))
+			.thenApply(Optional::ofNullable);
 	}
 
 	static <T> Request<T> evaluate(RedisScript<T> script, boolean known, int keys, byte[][] keysAndArgs) {

@@ -3,6 +3,7 @@ package org.lockspring.redis;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,8 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisScriptingCommands;
 import org.springframework.data.redis.connection.RedisStringCommands.SetOption;
 import org.springframework.data.redis.connection.ReturnType;
+import org.springframework.data.redis.connection.jedis.JedisClusterConnection;
+import org.springframework.data.redis.connection.jedis.JedisConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettucePoolingClientConfiguration;
@@ -60,6 +63,11 @@ class LockCommands {
 		return this.answered;
 	}
 
+	/** Return whether a command can be sent before the previous one is answered. */
+	boolean isAsynchronous() {
+		return false;
+	}
+
 	static LockCommands create(RedisConnectionFactory connectionFactory) {
 		return (connectionFactory instanceof LettuceConnectionFactory lettuce && (lettuce.getShareNativeConnection()
 				|| lettuce.getClientConfiguration() instanceof LettucePoolingClientConfiguration))
@@ -72,6 +80,16 @@ class LockCommands {
 	 */
 	final CompletableFuture<Boolean> setIfAbsent(String key, String value, long ttlMillis) {
 		return call(key, () -> set(key, bytes(value), ttlMillis));
+	}
+
+	/**
+	 * Send {@code SET key value NX PX ttl GET}. It fails with an
+	 * {@link UnsupportedOperationException} if the client is unknown.
+	 * @return the value that the key had
+	 */
+	final CompletableFuture<Optional<String>> setIfAbsentAndGet(String key, String value, long ttlMillis) {
+		return call(key, () -> setAndGet(key, bytes(value), ttlMillis))
+			.thenApply((held) -> held.map((text) -> new String(text, StandardCharsets.UTF_8)));
 	}
 
 	/**
@@ -147,6 +165,20 @@ class LockCommands {
 			}
 			return CompletableFuture.completedFuture(Boolean.TRUE.equals(connection.stringCommands()
 				.set(bytes(name), value, Expiration.milliseconds(ttlMillis), SetOption.SET_IF_ABSENT)));
+		}
+	}
+
+	CompletableFuture<Optional<byte[]>> setAndGet(String name, byte[] value, long ttlMillis) {
+		try (RedisConnection connection = this.connectionFactory.getConnection()) {
+			if (connection instanceof LettuceConnection) {
+				return CompletableFuture
+					.completedFuture(LettuceRequests.setAndGet(bytes(name), value, ttlMillis).await(connection));
+			}
+			if (connection instanceof JedisConnection || connection instanceof JedisClusterConnection) {
+				return CompletableFuture
+					.completedFuture(JedisRequests.setAndGet(connection, bytes(name), value, ttlMillis));
+			}
+			throw new UnsupportedOperationException("The client is neither Lettuce nor Jedis");
 		}
 	}
 

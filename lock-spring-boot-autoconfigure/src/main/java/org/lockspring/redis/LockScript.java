@@ -174,6 +174,17 @@ final class LockScript {
 			return { '0', KEYS[1], held, redis.call('PTTL', KEYS[1]) }
 			""", List.class);
 
+	/** Looks entries up. KEYS: entries. Returns a list with 1 or 0 for each. */
+	@SuppressWarnings("rawtypes")
+	static final RedisScript<List> EXIST = RedisScript.of("""
+			local answers = {}
+			for i = 1, #KEYS do
+			  KEYS[1] = KEYS[i]
+			  answers[i] = type(redis.pcall('GET', KEYS[1])) == 'string' and 1 or 0
+			end
+			return answers
+			""", List.class);
+
 	private LockScript() {
 	}
 

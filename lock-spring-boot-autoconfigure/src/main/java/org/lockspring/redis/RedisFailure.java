@@ -57,6 +57,9 @@ enum RedisFailure {
 
 	CROSS_SLOT("CROSSSLOT|(?:same|different) (?:hash)?slot", null),
 
+	/** An error without a code of its own, such as an unknown option. */
+	INVALID("^ERR ", null),
+
 	/** The server answered with any error, and therefore did not change anything. */
 	ANSWERED("^(?:ERR|WRONGTYPE|WRONGPASS|NOAUTH|NOPERM|NOSCRIPT|READONLY|LOADING|MASTERDOWN|CLUSTERDOWN"
 			+ "|TRYAGAIN|CROSSSLOT|MOVED|ASK|BUSY|MISCONF|NOREPLICAS|OOM) ", null);

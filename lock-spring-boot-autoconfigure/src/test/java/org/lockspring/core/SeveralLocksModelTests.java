@@ -10,6 +10,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
@@ -33,15 +34,25 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
  */
 class SeveralLocksModelTests {
 
-	private static final Map<String, Integer> PERMITS = Map.of("a", 1, "b", 1, "c", 2, "d", 3);
+	private static final Map<String, Integer> PERMITS = Map.of("a", 1, "b", 1, "c", 2, "d", 3, "e", 1, "f", 1, "g", 1);
 
 	private static final long MILLIS = 1_000_000;
 
 	@Test
 	void everyCallGetsAllOfItsLocksOrLeavesNothingBehind() {
+		check(false);
+	}
+
+	@Test
+	@Tag("extended")
+	void theSameHoldsForBatchesAndLookups() {
+		check(true);
+	}
+
+	private static void check(boolean bulk) {
 		Map<String, Integer> outcomes = new HashMap<>();
 		for (int seed = 1; seed <= 300; seed++) {
-			assertThatNoException().as("seed %d", seed).isThrownBy(new Run(seed, outcomes)::check);
+			assertThatNoException().as("seed %d", seed).isThrownBy(new Run(seed, bulk, outcomes)::check);
 		}
 		assertThat(outcomes).containsOnlyKeys("ran", "busy", "cancelled", "refused");
 	}
@@ -49,6 +60,8 @@ class SeveralLocksModelTests {
 	private static final class Run extends VirtualTime implements LeaseHooks {
 
 		private final Random random;
+
+		private final boolean bulk;
 
 		private final Map<String, Integer> outcomes;
 
@@ -61,7 +74,8 @@ class SeveralLocksModelTests {
 
 		private int unanswered;
 
-		Run(int seed, Map<String, Integer> outcomes) {
+		Run(int seed, boolean bulk, Map<String, Integer> outcomes) {
+			this.bulk = bulk;
 			this.random = new Random(seed);
 			this.outcomes = outcomes;
 		}
@@ -81,14 +95,15 @@ class SeveralLocksModelTests {
 		}
 
 		private LockTemplate process() {
-			return template(this.store, LongTtl.settings("app"), List.of(this), this, (event) -> {
-			});
+			return template(this.bulk ? new BulkBackend(this.store, this) : this.store, LongTtl.settings("app"),
+					List.of(this), this, (event) -> {
+					});
 		}
 
 		private void call(Sections sections) {
 			boolean patient = this.random.nextBoolean();
 			List<LockRequest> requests = Stream.generate(() -> request(patient))
-				.limit(1 + this.random.nextInt(4))
+				.limit(1 + this.random.nextInt(this.bulk ? 8 : 4))
 				.toList();
 			AsyncCaller caller = new AsyncCaller(this);
 			PendingSection pending = sections
@@ -104,7 +119,7 @@ class SeveralLocksModelTests {
 		}
 
 		private LockRequest request(boolean patient) {
-			String key = String.valueOf((char) ('a' + this.random.nextInt(PERMITS.size())));
+			String key = String.valueOf((char) ('a' + this.random.nextInt(this.bulk ? PERMITS.size() : 4)));
 			return LockRequest.of(key)
 				.withPermits(PERMITS.get(key))
 				.withMode((PERMITS.get(key) == 1 && this.random.nextBoolean()) ? LockMode.CORRECTNESS

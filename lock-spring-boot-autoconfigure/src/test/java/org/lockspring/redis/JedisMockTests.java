@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import com.github.fppt.jedismock.RedisServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,6 +109,22 @@ class JedisMockTests {
 			await().until(() -> first.backend().find(NAME) == null);
 			assertThatExceptionOfType(StaleFencingTokenException.class)
 				.isThrownBy(() -> guard.writes(NAME, new FencingToken(1, "old")).set("count", "0"));
+		}
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	@Tag("extended")
+	void busyLockStaysBusyWhateverTheMockMakesOfGet(RedisDriver driver) {
+		try (RedisDriver.Process process = connect(driver);
+				LockTemplate template = new LockTemplate(process.backend(), LongTtl.settings("app"))) {
+			Entries.granted(process.backend(), attempt(NAME, LockMode.EFFICIENCY));
+			for (int i = 0; i < 3; i++) {
+				assertThat(template.tryExecute("k", (lease) -> "ran")).isEmpty();
+				assertThat(template.tryExecute("free" + i, (lease) -> "ran")).contains("ran");
+				assertThat(template.availablePermits("k", 3)).isEqualTo(2);
+			}
+			assertThat(process.backend().find(NAME).owner()).isEqualTo("owner");
 		}
 	}
 

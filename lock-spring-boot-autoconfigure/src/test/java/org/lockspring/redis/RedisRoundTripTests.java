@@ -3,12 +3,14 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -85,6 +87,31 @@ class RedisRoundTripTests {
 			}
 			assertThat(leases).allMatch(LockLease::isValid);
 			leases.forEach(LockLease::close);
+		}
+	}
+
+	/** A paused server answers nothing, so these commands share one round trip. */
+	@ParameterizedTest
+	@Tag("extended")
+	@EnumSource
+	void keysAfterTheFirstAreSentTogether(LockMode mode) {
+		List<LockRequest> requests = IntStream.range(10, 30)
+			.mapToObj((i) -> LockRequest.of("k" + i).withMode(mode))
+			.toList();
+		try (SentCommands sent = new SentCommands(this.server);
+				RedisDriver.Process proxied = RedisDriver.LETTUCE.process(sent.proxy().port());
+				LockTemplate locks = new LockTemplate(proxied.backend(), LongTtl.settings("app"))) {
+			CheckedThread caller = new CheckedThread(() -> locks.executeAll(requests, (lease) -> lease.fencingToken()));
+			sent.before("{k11}", this.server::pause);
+			caller.start();
+			try {
+				await().until(() -> sent.all().size() == 20);
+			}
+			finally {
+				this.server.resume();
+			}
+			caller.assertSucceeds();
+			await().until(() -> proxied.backend().findAll("app:{", 1).isEmpty());
 		}
 	}
 

@@ -56,6 +56,7 @@ class RedisTopologyLockTests {
 						leases.add(lease);
 						assertThat(cluster.command("EXISTS", lease.name())).isEqualTo(1L);
 						assertThat(slot(cluster, lease.name())).isEqualTo(slot(cluster, lease.name() + ":fence"));
+						assertThat(template.availablePermits(key, 10)).isEqualTo(9);
 					}
 					leases.forEach(LockLease::close);
 					// In EFFICIENCY, nobody waits for the answer to a release

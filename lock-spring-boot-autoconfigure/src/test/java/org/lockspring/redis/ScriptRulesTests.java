@@ -57,6 +57,7 @@ class ScriptRulesTests {
 			Entries.renew(entry, LongTtl.VALUE);
 			backend.renewAll(List.of(new Renewal(entry, LongTtl.VALUE))).get(0).toCompletableFuture().join();
 			backend.find(NAME);
+			backend.held(List.of(NAME)).toCompletableFuture().join();
 			entry.release().toCompletableFuture().join();
 		}
 		LockEntry reader = Entries.granted(backend,

@@ -3,6 +3,7 @@ package org.lockspring.redis;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -266,6 +267,36 @@ class TwemproxyTests {
 		assertThatExceptionOfType(UnsupportedOperationException.class)
 			.isThrownBy(() -> this.backend.findAll("app:{", 100))
 			.withMessageContaining("several servers");
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void busyLocksOfBothServersAreRefused(RedisDriver driver) {
+		start(driver, true);
+		acquireOnBothServers();
+		try (LockTemplate template = new LockTemplate(this.backend, LongTtl.settings("app"))) {
+			for (int i = 0; i < 16; i++) {
+				assertThat(template.tryExecute("k" + i, (lease) -> "ran")).isEmpty();
+				assertThat(template.tryExecute("free" + i, (lease) -> "ran")).contains("ran");
+			}
+		}
+		assertThat(this.proxy.droppedCommands()).isEmpty();
+	}
+
+	@ParameterizedTest
+	@EnumSource
+	void lookupFindsTheEntriesOfBothServers(RedisDriver driver) {
+		start(driver, true);
+		acquireOnBothServers();
+		this.redis.delete(name(0));
+		// The second round knows the servers
+		for (int round = 0; round < 2; round++) {
+			assertThat(this.backend.looksUpTogether(name(0))).isEqualTo(driver == RedisDriver.LETTUCE);
+			assertThat(this.backend.held(names())).succeedsWithin(TIMEOUT)
+				.isEqualTo(Set.copyOf(names().subList(1, 16)));
+			assertThatExceptionOfType(UnsupportedOperationException.class)
+				.isThrownBy(() -> this.backend.findAll("app:{", 100));
+		}
 	}
 
 	@ParameterizedTest

@@ -157,6 +157,16 @@ class RedissonDeploymentTests {
 	}
 
 	@Test
+	void listedKeysAmongManyHoldTheirRLocks() {
+		List<String> listed = Stream.of("", "1", "x".repeat(1000), "y".repeat(1000)).map(this.key::concat).toList();
+		List<LockRequest> requests = Stream.concat(Stream.of("a", "b", "c"), listed.stream())
+			.map(LockRequest::of)
+			.toList();
+		this.instance.run((context) -> locks(context).executeAll(requests,
+				(lease) -> assertThat(listed).allMatch((name) -> old.getLock(name).isLocked())));
+	}
+
+	@Test
 	void lockOfAnOldInstanceIsBusyAndTheAttemptLeavesNothing() {
 		holdInOld(this.rlock);
 		this.instance.run((context) -> {

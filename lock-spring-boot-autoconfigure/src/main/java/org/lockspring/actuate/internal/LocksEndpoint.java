@@ -1,14 +1,12 @@
 package org.lockspring.actuate.internal;
 
 import java.security.Principal;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -22,6 +20,8 @@ import org.lockspring.core.HeldLocks;
 import org.lockspring.core.HeldLocks.HeldLock;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.internal.queue.LockPage;
+import org.lockspring.core.internal.queue.LockPages;
 import org.lockspring.once.LockRuns;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -36,6 +36,7 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.Selector.Match;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.WebEndpoint;
+import org.springframework.core.io.support.SpringFactoriesLoader;
 
 /**
  * Shows the locks that all instances hold, those that this instance holds or waits for,
@@ -58,11 +59,13 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	/** The most locks to read from a store, whatever page the user asks for. */
 	private static final int MAX_LOCKS = 10_000;
 
-	private static final Comparator<LocalLock> HOLDERS_FIRST = Comparator.comparing((lock) -> lock.owner() == null);
-
 	/** The description of a lock that nobody holds or waits for, and that has no run. */
 	private static final Map<String, Object> NOTHING = Map.of("allInstances", List.of(), "total", 0, "thisInstance",
 			List.of(), "thisInstanceTotal", 0);
+
+	private final LockPages pages = SpringFactoriesLoader
+		.loadFactories(LockPages.class, LockPages.class.getClassLoader())
+		.get(0);
 
 	private final LockTemplate template;
 
@@ -115,7 +118,8 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 		int size = size(limit);
 		long first = (page != null) ? (long) Math.max(0, page) * size : 0;
 		// One more run tells whether the list is complete
-		return describe(user, null, first, size, () -> this.stored.list(MAX_LOCKS), (all) -> all.list(size + 1));
+		return describe(user, null, size, () -> this.pages.stored(this.stored, MAX_LOCKS, first, size),
+				(all) -> all.list(size + 1));
 	}
 
 	private static int size(@Nullable Integer limit) {
@@ -150,9 +154,14 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 			List<LockAssumptions.Result> latest = this.assumptions.latest();
 			return Map.of(ASSUMPTIONS, latest.stream().limit(size(limit)).toList(), "total", latest.size());
 		}
-		Map<String, Object> found = describe(user, key, 0, size(limit), () -> this.stored.find(key).stream().toList(),
+		Map<String, Object> found = describe(user, key, size(limit), () -> stored(key, size(limit)),
 				(all) -> all.findLast(key).stream().toList());
 		return found.equals(NOTHING) ? null : found;
+	}
+
+	private LockPage<HeldLock> stored(String key, int size) {
+		List<HeldLock> held = this.stored.find(key).stream().toList();
+		return new LockPage<>((size > 0) ? held : List.of(), held.size(), false);
 	}
 
 	/**
@@ -190,32 +199,26 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * Describe locks. A store that does not answer does not hide the callers of this
 	 * instance, which may wait for it.
 	 * @param key the key of the only lock to describe; {@code null} for all
-	 * @param first how many locks of all instances to skip
 	 * @param size the maximum length of each list
 	 */
-	private Map<String, Object> describe(SecurityContext user, @Nullable String key, long first, int size,
-			Supplier<List<HeldLock>> all, Function<LockRuns, List<LockRun>> latest) {
+	private Map<String, Object> describe(SecurityContext user, @Nullable String key, int size,
+			Supplier<LockPage<HeldLock>> all, Function<LockRuns, List<LockRun>> latest) {
 		boolean shown = this.showKeys.isShown(user, this.roles);
 		Map<String, Object> locks = new LinkedHashMap<>();
 		try {
-			List<HeldLock> held = all.get();
-			locks.put("allInstances",
-					held.stream().skip(first).limit(size).map((lock) -> shown ? lock : mask(lock)).toList());
-			locks.put("total", held.size());
-			if (isCapped(held)) {
+			LockPage<HeldLock> held = all.get();
+			locks.put("allInstances", held.locks().stream().map((lock) -> shown ? lock : mask(lock)).toList());
+			locks.put("total", held.total());
+			if (held.capped()) {
 				locks.put("totalCapped", true);
 			}
 		}
 		catch (UnsupportedOperationException | LockException ex) {
 			locks.put("failure", String.valueOf(ex.getMessage()));
 		}
-		List<LocalLock> local = this.template.locks()
-			.stream()
-			.filter((lock) -> key == null || lock.key().equals(key))
-			.sorted(HOLDERS_FIRST.thenComparing(LocalLock::elapsed, Comparator.reverseOrder()))
-			.toList();
-		locks.put("thisInstance", local.stream().limit(size).map((lock) -> shown ? lock : mask(lock)).toList());
-		locks.put("thisInstanceTotal", local.size());
+		LockPage<LocalLock> local = this.pages.local(this.template, key, size);
+		locks.put("thisInstance", local.locks().stream().map((lock) -> shown ? lock : mask(lock)).toList());
+		locks.put("thisInstanceTotal", local.total());
 		List<LockRun> found = runs(latest);
 		if (!found.isEmpty()) {
 			locks.put("runs", found.stream().limit(size).map((run) -> shown ? run : run.withKey(MASK)).toList());
@@ -239,14 +242,6 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	private static LockHolder mask(LockHolder holder) {
 		return (holder.name() != null)
 				? new LockHolder(holder.instance(), holder.since(), holder.remaining(), MASK, holder.until()) : holder;
-	}
-
-	private static boolean isCapped(List<HeldLock> held) {
-		return held.stream()
-			.collect(Collectors.groupingBy(HeldLock::backend, Collectors.counting()))
-			.values()
-			.stream()
-			.anyMatch((count) -> count >= MAX_LOCKS);
 	}
 
 	private List<LockRun> runs(Function<LockRuns, List<LockRun>> latest) {

@@ -134,6 +134,9 @@ public final class StoredNames {
 	}
 
 	private static String unescape(String part) {
+		if (part.indexOf('%') < 0) {
+			return part;
+		}
 		return ESCAPED.matcher(part).replaceAll((found) -> {
 			String digits = (found.group(1) != null) ? found.group(1) : found.group(2);
 			return Matcher.quoteReplacement(Character.toString(Integer.parseInt(digits, 16)));

@@ -6,9 +6,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
@@ -21,6 +23,8 @@ import org.lockspring.backend.LockEntry;
 import org.lockspring.backend.LockEntry.Ownership;
 import org.lockspring.backend.LockEntry.Renewal;
 import org.lockspring.backend.StoredLock;
+import org.lockspring.backend.internal.BriefAnswers;
+import org.lockspring.backend.internal.BulkRequests;
 import org.lockspring.backend.internal.EntryPair;
 import org.lockspring.internal.LibraryThreads;
 import org.redisson.api.RedissonClient;
@@ -30,7 +34,7 @@ import org.redisson.api.RedissonClient;
  * the caller's thread, where a routing {@code DataSource} sees its tenant. A process
  * never keeps one half while it waits for the other. Other locks only pass through.
  */
-final class RedissonBackend implements LockBackend {
+final class RedissonBackend implements LockBackend, BulkRequests, BriefAnswers {
 
 	/** The callers look again soon, because only the plain lock signals its release. */
 	private static final Acquisition BUSY = new Acquisition.Busy(Duration.ofMillis(100), null);
@@ -92,6 +96,33 @@ final class RedissonBackend implements LockBackend {
 			}
 			return answer;
 		});
+	}
+
+	@Override
+	public CompletionStage<Acquisition> acquireBriefly(LockAttempt attempt, Predicate<String> timed) {
+		return (this.store instanceof BriefAnswers brief && isUnlisted(attempt.name()))
+				? brief.acquireBriefly(attempt, timed) : acquire(attempt);
+	}
+
+	/** Only locks without an RLock are acquired together. */
+	@Override
+	public boolean acquiresTogether(String name) {
+		return this.store instanceof BulkRequests bulk && isUnlisted(name) && bulk.acquiresTogether(name);
+	}
+
+	@Override
+	public List<CompletionStage<Acquisition>> acquireAll(List<LockAttempt> attempts) {
+		return ((BulkRequests) this.store).acquireAll(attempts);
+	}
+
+	@Override
+	public boolean looksUpTogether(String name) {
+		return this.store instanceof BulkRequests bulk && isUnlisted(name) && bulk.looksUpTogether(name);
+	}
+
+	@Override
+	public CompletionStage<Set<String>> held(List<String> names) {
+		return ((BulkRequests) this.store).held(names);
 	}
 
 	/** Only entries without an RLock are transferable. */
@@ -163,6 +194,12 @@ final class RedissonBackend implements LockBackend {
 		catch (RuntimeException ex) {
 			throw RedissonHold.unavailable(ex);
 		}
+	}
+
+	/** The key of a hashed name may be unknown, and listed nevertheless. */
+	private boolean isUnlisted(String name) {
+		String key = this.names.key(name);
+		return key != null && this.names.rlock(key) == null;
 	}
 
 	private @Nullable String rlock(String name) {

@@ -134,7 +134,7 @@ public final class LockInterceptor implements MethodInterceptor {
 			return this.suspension.run(method, () -> call(method, invocation));
 		}
 		if (method.isReactive()) {
-			return this.reactive.get().invoke(method, invocation, MethodStart.begin(invocation, path));
+			return this.reactive.get().invoke(method, invocation, path);
 		}
 		SubmissionGuard guard = method.guard();
 		if (guard != null) {

@@ -47,11 +47,14 @@ public record ReactiveLocking(ReactiveLockTemplate template, Supplier<ReactiveSe
 	 * Return a publisher of the method's return type. Each subscription acquires the
 	 * locks, and calls the method when it holds them.
 	 */
-	Object invoke(LockedMethod method, MethodInvocation invocation, MethodStart start) {
+	Object invoke(LockedMethod method, MethodInvocation invocation, CallPath path) {
+		MethodStart start = MethodStart.begin(invocation, path);
 		boolean coroutine = method.completion() == LockedMethod.Completion.COROUTINE;
 		ReactiveAdapter adapter = adapter(method);
 		Supplier<Flux<Object>> lock = () -> {
-			List<PlannedLock> locks = method.locks(invocation.getThis(), invocation.getArguments());
+			List<PlannedLock> planned = method.locks(invocation.getThis(), invocation.getArguments());
+			List<PlannedLock> locks = (!method.hasTokens() || path.transactional()) ? planned
+					: planned.stream().map(PlannedLock::withoutTransaction).toList();
 			return run(method, locks, () -> {
 				Runnable end = start.watch(PlannedLock.requests(locks));
 				Publisher<Object> work = proceed(adapter, coroutine, invocation);

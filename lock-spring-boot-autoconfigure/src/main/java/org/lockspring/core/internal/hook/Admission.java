@@ -14,16 +14,18 @@ import org.lockspring.fencing.FencingGuard;
  * between the leases and the method, because that advice may choose the database;
  * {@code null} if there is no such advice
  * @param joinedGuards the guards that claim in the caller's reactive transaction. A claim
- * of their own would take a second connection for each caller, and could exhaust the pool
+ * of their own would take a second connection for each caller, and could exhaust the
+ * pool. {@code null} if the caller has no reactive transaction
  */
-public record Admission(@Nullable Map<Object, Runnable> afterAdvice, List<? extends FencingGuard> joinedGuards) {
+public record Admission(@Nullable Map<Object, Runnable> afterAdvice,
+		@Nullable List<? extends FencingGuard> joinedGuards) {
 
 	/** A call that has neither advice behind its locks nor a reactive transaction. */
-	public static final Admission PLAIN = new Admission(null, List.of());
+	public static final Admission PLAIN = new Admission(null, null);
 
 	/** Return the admission of a call with advice, which runs the work in its order. */
 	public static Admission beforeAdvice(Map<Object, Runnable> work) {
-		return new Admission(work, List.of());
+		return new Admission(work, null);
 	}
 
 	public Admission joining(List<? extends FencingGuard> guards) {
@@ -46,8 +48,12 @@ public record Admission(@Nullable Map<Object, Runnable> afterAdvice, List<? exte
 		postponed.put(subject, work);
 	}
 
+	public boolean hasReactiveTransaction() {
+		return this.joinedGuards != null;
+	}
+
 	public boolean claimsInTransaction(FencingGuard guard) {
-		return this.joinedGuards.stream()
+		return this.joinedGuards != null && this.joinedGuards.stream()
 			.anyMatch((joined) -> joined.equals(guard) || joined.forSenders().equals(guard));
 	}
 

@@ -30,6 +30,14 @@ public interface LeaseHooks extends LeaseParticipant {
 		acquiring(request);
 	}
 
+	/**
+	 * Announce the new leases of a call that has several, in the order in which they are
+	 * about to be {@linkplain #acquired(ManagedLease, Admission) admitted}. After a
+	 * refusal, the rest is released instead.
+	 */
+	default void admitting(List<? extends ManagedLease> leases) {
+	}
+
 	/** As {@link #acquired(LockLease)}. */
 	default void acquired(ManagedLease lease, Admission admission) {
 		acquired(lease);

@@ -61,6 +61,10 @@ public sealed interface Effect {
 	record ReportWait(Caller caller, @Nullable LockHolder holder) implements Effect {
 	}
 
+	/** Report that an entry stays for its minHold, if that needs no request. */
+	record ReportKept(LockAttempt attempt, Duration time) implements Effect {
+	}
+
 	/** Tell the holder that its lease has ended. */
 	record Lose(Holder caller, Ownership found) implements Effect {
 	}

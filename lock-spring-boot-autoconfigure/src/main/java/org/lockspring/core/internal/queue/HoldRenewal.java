@@ -6,6 +6,7 @@ import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.hook.SubmissionRequests;
 import org.lockspring.core.internal.queue.Effect.Renew;
 
 /**
@@ -84,6 +85,16 @@ final class HoldRenewal {
 
 	long minHoldEnd() {
 		return this.minHoldEnd;
+	}
+
+	/**
+	 * Return whether the entry of a submission has had its minHold as its ttl from the
+	 * start. That suffices, because its time counts from the start of the web request.
+	 * The minHold of other locks counts from the grant, which is later.
+	 */
+	boolean expiresWithMinHold(Hold held) {
+		return SubmissionRequests.contains(held.caller().request()) && this.confirmed == 0 && !isRenewing()
+				&& this.minHoldEnd - held.since() == held.attempt().ttl().toNanos();
 	}
 
 	/** Return whether the store may still receive a renewal. */

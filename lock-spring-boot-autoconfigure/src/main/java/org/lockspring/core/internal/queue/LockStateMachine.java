@@ -217,6 +217,11 @@ public class LockStateMachine {
 		return this.holdRenewal.minHoldEnd();
 	}
 
+	/** Return whether readers may hold this lock in state machines of their own. */
+	boolean hasAdmittedReaders() {
+		return this.shares != null;
+	}
+
 	/** Return how often the current hold was renewed. */
 	public int confirmed() {
 		return this.holdRenewal.confirmed();
@@ -242,6 +247,14 @@ public class LockStateMachine {
 	 */
 	public boolean isUsed() {
 		return this.used;
+	}
+
+	/**
+	 * Return whether this process knows more than a lookup would tell: the lock cannot be
+	 * had, or its entry is being released.
+	 */
+	boolean isInformed() {
+		return this.answers.isKnown() || this.releases.isUnderWay();
 	}
 
 	/** Return the latest time of the next {@link Event.Tick}. */
@@ -460,8 +473,8 @@ public class LockStateMachine {
 		}
 		long keepUntil = used ? this.holdRenewal.minHoldEnd() : 0;
 		if (keepUntil > this.now) {
+			this.releases.keep(held, keepUntil, this.holdRenewal.expiresWithMinHold(held), this.now, this.effects);
 			this.holdRenewal.end();
-			this.releases.keep(held, keepUntil, this.now, this.effects);
 			free();
 		}
 		else if (this.holdRenewal.isRenewing() || !handOver(held)) {

@@ -44,7 +44,8 @@ final class Releases {
 
 	/** Return whether an entry has to stay for its minHold. */
 	boolean keeps(LockEntry entry) {
-		return this.removals.stream().anyMatch((removal) -> removal.kept != null && entry.equals(removal.entry));
+		return this.removals.stream()
+			.anyMatch((removal) -> !removal.sent && !removal.repeated && entry.equals(removal.entry));
 	}
 
 	/** Return when the next release is due. */
@@ -84,13 +85,21 @@ final class Releases {
 				(removal) -> removal.attempt.equals(released.attempt()) && removal.isDoneAfter(released.gone(), now));
 	}
 
-	/** Release an entry later. */
-	void keep(Hold held, long until, long now, List<Effect> effects) {
+	/**
+	 * Release an entry later.
+	 * @param lasts whether the store keeps the entry for just that long anyway
+	 */
+	void keep(Hold held, long until, boolean lasts, long now, List<Effect> effects) {
 		Removal removal = new Removal(held.attempt(), held.entry(), now);
 		removal.sent = false;
 		removal.retryAt = until;
 		this.removals.add(removal);
-		prolong(held.caller(), held.entry(), removal, now, effects);
+		if (lasts) {
+			effects.add(new Effect.ReportKept(held.attempt(), Duration.ofNanos(until - now)));
+		}
+		else {
+			prolong(held.caller(), held.entry(), removal, now, effects);
+		}
 	}
 
 	/**

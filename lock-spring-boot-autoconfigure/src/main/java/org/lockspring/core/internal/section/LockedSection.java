@@ -173,13 +173,20 @@ public final class LockedSection {
 
 	private void leaveLeases(@Nullable Throwable failure, boolean completed) {
 		Throwable outcome = this.received.isEmpty() ? failure : answerSender(failure);
+		// All releases are sent before the first is awaited
+		CompletableFuture<?>[] releases = new CompletableFuture<?>[this.leases.size()];
 		for (int i = this.leases.size() - 1; i >= 0; i--) {
 			HeldLease held = this.leases.get(i);
 			if (failure != null) {
 				held.failed(failure);
 			}
 			held.ended(completed);
-			LockLostException lost = held.leaveSection();
+			releases[i] = held.leaveSection(i == 0);
+		}
+		for (int i = this.leases.size() - 1; i >= 0; i--) {
+			HeldLease held = this.leases.get(i);
+			releases[i].join();
+			LockLostException lost = held.reportedLoss();
 			if (outcome != null) {
 				outcome = explain(held, outcome, this.commitsBefore[i]);
 				suppress(lost, outcome);

@@ -4,15 +4,19 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
+import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.internal.BulkRequests;
 import org.lockspring.core.LeaseEvent;
 import org.lockspring.core.internal.lease.HeldLease;
 import org.lockspring.core.internal.lease.LockEngine;
+import org.lockspring.core.internal.queue.LockCoordinator;
 
 /**
  * One key of a {@link PendingSection}. Each of its permits is a lock of its own, with the
@@ -61,25 +65,46 @@ final class PendingLock {
 		return this.request;
 	}
 
+	/** Return the full name of the lock; {@code null} if it has several permits. */
+	@Nullable String name() {
+		return (this.names.size() == 1) ? this.names.get(0) : null;
+	}
+
 	boolean hasTimeLeft() {
 		return this.engine.scheduler().now() < this.deadline;
 	}
 
 	/**
 	 * Ask for a permit. Several are first tried one after the other, so that a free one
-	 * costs little, and then awaited all at once.
+	 * costs little, and then awaited all at once. When the store has refused one, a
+	 * lookup tells which others are worth trying.
 	 * @param waits whether to wait until the deadline if the lock is busy
 	 * @param requests sends the requests to the store
 	 * @param steps runs the steps of the section
 	 * @param answered the step that receives the caller that was granted or refused
 	 */
 	void ask(boolean waits, Executor requests, Executor steps, Consumer<Waiter> answered) {
+		announce();
+		this.attempt = new Attempt(waits, requests, steps, answered);
+		this.attempt.begin();
+	}
+
+	/** Use the answer that a batch has obtained, in place of {@link #ask}. */
+	void accept(Waiter answer) {
+		this.lease = answer.lease();
+		announce();
+	}
+
+	private void announce() {
 		if (!this.announced) {
 			this.announced = true;
 			this.observer.accept(LeaseEvent.WAITING);
 		}
-		this.attempt = new Attempt(waits, requests, steps, answered);
-		this.attempt.begin();
+	}
+
+	/** Return the granted lease, which this object still has to release. */
+	HeldLease peek() {
+		return Objects.requireNonNull(this.lease);
 	}
 
 	/** Hand the granted lease to its observer and to the caller. */
@@ -133,8 +158,16 @@ final class PendingLock {
 
 		private final List<Waiter> waiters = new ArrayList<>(1);
 
-		/** How many permits have been tried without waiting. */
+		/** How many candidates have been tried without waiting. */
 		private int tried;
+
+		/** The permits to try, without those that the lookup has found taken. */
+		private List<String> candidates = PendingLock.this.names;
+
+		/** Whether the latest try needed the store's answer. */
+		private boolean askedStore;
+
+		private boolean lookedUp;
 
 		private boolean waiting;
 
@@ -155,7 +188,37 @@ final class PendingLock {
 		}
 
 		private void tryNext() {
-			enter(PendingLock.this.names.get(this.tried++), 0);
+			String name = this.candidates.get(this.tried++);
+			this.askedStore = this.tried < this.candidates.size() && !PendingLock.this.engine.coordinator().knows(name);
+			enter(name, 0);
+		}
+
+		/** Return the permits that are left to try. */
+		private List<String> untried() {
+			return this.candidates.subList(this.tried, this.candidates.size());
+		}
+
+		private void lookUp(Waiter refused) {
+			this.lookedUp = true;
+			LockCoordinator coordinator = PendingLock.this.engine.coordinator();
+			List<String> unknown = untried().stream().filter((name) -> !coordinator.knows(name)).toList();
+			LockBackend backend = coordinator.backends().require(PendingLock.this.request.mode());
+			if (!(backend instanceof BulkRequests store) || !store.isWorthLookingUp(unknown)) {
+				goOn(refused);
+				return;
+			}
+			// After a failure, the next try finds out what is wrong
+			var unused = LockCoordinator.call(() -> store.held(unknown))
+				.exceptionally((ex) -> Set.of())
+				.thenAccept((held) -> this.steps.execute(() -> skip(held, refused)));
+		}
+
+		private void skip(Set<String> held, Waiter refused) {
+			if (equals(PendingLock.this.attempt)) {
+				this.candidates = untried().stream().filter((name) -> !held.contains(name)).toList();
+				this.tried = 0;
+				goOn(refused);
+			}
 		}
 
 		private void awaitAll() {
@@ -178,14 +241,23 @@ final class PendingLock {
 			if (waiter.lease() != null) {
 				end(waiter);
 			}
-			else if (!this.waiting && waiter.isBusy() && this.tried < PendingLock.this.names.size()) {
+			else if (!this.waiting && waiter.isBusy() && this.askedStore && !this.lookedUp) {
+				lookUp(waiter);
+			}
+			else {
+				goOn(waiter);
+			}
+		}
+
+		private void goOn(Waiter refused) {
+			if (!this.waiting && refused.isBusy() && this.tried < this.candidates.size()) {
 				tryNext();
 			}
 			else if (!this.waiting && this.waits && hasTimeLeft()) {
 				awaitAll();
 			}
 			else if (this.waiters.isEmpty()) {
-				end(waiter);
+				end(refused);
 			}
 		}
 

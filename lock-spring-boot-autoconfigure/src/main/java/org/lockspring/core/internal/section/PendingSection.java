@@ -30,6 +30,9 @@ import org.lockspring.core.internal.lease.HeldLease;
  * of single locks could keep such a call out forever. After some rounds it therefore
  * keeps what it has, and acquires the locks in the order of their keys. All callers use
  * that order, so they still cannot block each other.
+ * <p>
+ * The locks that it only tries go to the store in a {@link LockBatch}. The first lock
+ * never does, so that it decides between two calls for the same keys.
  */
 public final class PendingSection {
 
@@ -53,6 +56,9 @@ public final class PendingSection {
 
 	/** The leases that the participants have accepted. */
 	private final List<HeldLease> admitted = new ArrayList<>(1);
+
+	/** The answers for the locks that follow the granted ones. */
+	private @Nullable LockBatch batch;
 
 	private int round;
 
@@ -83,6 +89,10 @@ public final class PendingSection {
 	private @Nullable LockedSection section;
 
 	private @Nullable Throwable failure;
+
+	private @Nullable Skippable skippable;
+
+	private boolean skipped;
 
 	PendingSection(Sections sections, SectionRequest call, SectionCaller caller) {
 		this.sections = sections;
@@ -187,7 +197,45 @@ public final class PendingSection {
 		}
 		PendingLock lock = this.locks.get(this.granted);
 		this.current = lock.request();
+		Waiter answer = (this.batch != null) ? this.batch.next() : null;
+		if (answer != null) {
+			lock.accept(answer);
+			answeredInBatch(lock, answer);
+			return;
+		}
+		this.batch = waits() ? null : LockBatch.of(this.sections.engine(),
+				this.locks.subList(this.granted, this.locks.size()), this.caller, () -> step(this::askNext));
+		if (this.batch != null) {
+			this.batch.send();
+		}
+		else {
+			askAlone(lock);
+		}
+	}
+
+	private void askAlone(PendingLock lock) {
 		lock.ask(waits(), this.caller, this::step, this::answered);
+	}
+
+	/**
+	 * Release the locks behind one that was not granted. The holder of that one may have
+	 * been refused because of them, and then releases it. A call that is not going to
+	 * wait therefore asks once more.
+	 */
+	private void answeredInBatch(PendingLock lock, Waiter answer) {
+		if (answer.lease() != null) {
+			answered(answer);
+			return;
+		}
+		boolean last = answer.isBusy() && !lock.hasTimeLeft();
+		List<CompletableFuture<?>> releases = endBatch(last);
+		after(releases, (last && !releases.isEmpty()) ? () -> askAlone(lock) : () -> answered(answer));
+	}
+
+	private List<CompletableFuture<?>> endBatch(boolean awaited) {
+		LockBatch ended = this.batch;
+		this.batch = null;
+		return (ended != null) ? ended.giveBack(awaited) : List.of();
 	}
 
 	private boolean waits() {
@@ -205,6 +253,11 @@ public final class PendingSection {
 		else if (!waits() && this.locks.get(this.granted).hasTimeLeft()) {
 			startOver();
 		}
+		else if (waiter.isBusy() && skips()) {
+			giveUp(LeaseEvent.BUSY);
+			this.skipped = true;
+			finish();
+		}
 		else {
 			Throwable refusal = waiter.refusal(this::kept);
 			if (this.shortened && refusal instanceof LockNotAcquiredException busy) {
@@ -215,6 +268,12 @@ public final class PendingSection {
 			}
 			refuse(refusal, false);
 		}
+	}
+
+	/** An interrupted caller gets its exception, and so do the other leases of a call. */
+	private boolean skips() {
+		return this.skippable != null && this.call.requests().size() == 1 && !Thread.currentThread().isInterrupted()
+				&& this.skippable.skip();
 	}
 
 	private Stream<? extends LockLease> kept() {
@@ -249,6 +308,10 @@ public final class PendingSection {
 
 	private void admit() {
 		sortLocks();
+		if (this.locks.size() > 1) {
+			List<HeldLease> all = this.locks.stream().map(PendingLock::peek).toList();
+			this.sections.engine().participants().forEach((participant) -> participant.admitting(all));
+		}
 		for (int i = 0; i < this.locks.size(); i++) {
 			HeldLease lease = this.locks.get(i).take();
 			this.current = lease.request();
@@ -330,7 +393,9 @@ public final class PendingSection {
 	private List<CompletableFuture<?>> giveUp(LeaseEvent outcome) {
 		List<PendingLock> unused = List.copyOf(this.locks);
 		this.locks.clear();
-		return unused.stream().<CompletableFuture<?>>map((lock) -> lock.giveUp(outcome)).toList();
+		return Stream
+			.concat(endBatch(false).stream(), unused.stream().<CompletableFuture<?>>map((lock) -> lock.giveUp(outcome)))
+			.toList();
 	}
 
 	private void recover(Throwable reason, boolean admitting) {
@@ -398,6 +463,16 @@ public final class PendingSection {
 				fail(new CancellationException("The wait for lock " + description() + " was cancelled"));
 			}
 		}
+	}
+
+	/** Let a busy lock end the call without an exception, before its first step runs. */
+	void allowSkip(Skippable callback) {
+		this.skippable = callback;
+	}
+
+	/** Return whether the call has ended with neither a section nor a failure. */
+	boolean isSkipped() {
+		return this.skipped;
 	}
 
 	public boolean isDone() {

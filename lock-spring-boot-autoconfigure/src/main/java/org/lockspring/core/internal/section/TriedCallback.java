@@ -8,14 +8,31 @@ import org.lockspring.LockNotAcquiredException;
 import org.lockspring.core.LockCallback;
 
 /** The callback of a call that is skipped if its own lock is busy. */
-public final class TriedCallback<T extends @Nullable Object, E extends Throwable> implements LockCallback<T, E> {
+public final class TriedCallback<T extends @Nullable Object, E extends Throwable>
+		implements LockCallback<T, E>, Skippable {
 
 	private final LockCallback<T, E> callback;
+
+	private final boolean skippable;
 
 	private volatile boolean begun;
 
 	public TriedCallback(LockCallback<T, E> callback) {
+		this(callback, false);
+	}
+
+	/**
+	 * Create a callback.
+	 * @param skippable whether no code of the application would see the exception
+	 */
+	public TriedCallback(LockCallback<T, E> callback, boolean skippable) {
 		this.callback = callback;
+		this.skippable = skippable;
+	}
+
+	@Override
+	public boolean skip() {
+		return this.skippable;
 	}
 
 	@Override

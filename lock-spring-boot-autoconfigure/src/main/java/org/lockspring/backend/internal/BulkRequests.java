@@ -1,0 +1,46 @@
+package org.lockspring.backend.internal;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+import org.lockspring.backend.Acquisition;
+import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.LockBackend;
+
+/**
+ * A {@link LockBackend} that serves many locks in fewer round trips than one for each.
+ */
+public interface BulkRequests {
+
+	/**
+	 * Ask for several locks, each as by {@link LockBackend#acquire}. The request is not
+	 * atomic, and never waits for a holder.
+	 * @param attempts the attempts, for different names, in the order of their keys
+	 * @return an answer for each attempt, in the same order
+	 */
+	List<CompletionStage<Acquisition>> acquireAll(List<LockAttempt> attempts);
+
+	/**
+	 * Look up which locks are held. The answer may be outdated when it arrives.
+	 * @param names the stored names
+	 * @return those of the names that have a live entry
+	 */
+	CompletionStage<Set<String>> held(List<String> names);
+
+	/** Return whether {@link #acquireAll} saves round trips for a lock. Never blocks. */
+	default boolean acquiresTogether(String name) {
+		return true;
+	}
+
+	/** Return whether {@link #held} saves round trips for a lock. Never blocks. */
+	default boolean looksUpTogether(String name) {
+		return true;
+	}
+
+	/** Return whether {@link #held} saves round trips for all of some locks. */
+	default boolean isWorthLookingUp(List<String> names) {
+		return names.size() > 1 && names.stream().allMatch(this::looksUpTogether);
+	}
+
+}
