@@ -95,24 +95,29 @@ class RequestCountTests {
 				# shape,       backend,     keys, users, PostgreSQL, MySQL, MariaDB
 				unlocked,      memory,      1,    0,     3,   5,   5
 				efficient,     memory,      1,    0,     3,   5,   5
-				correct,       memory,      1,    0,     4,   8,   7
+				correct,       memory,      1,    0,     4,   6,   6
 				efficient,     memory,      5,    0,     2,   4,   4
-				correct,       memory,      5,    0,     7,   15,  14
+				correct,       memory,      5,    0,     3,   5,   5
+				correct,       memory,      20,   0,     3,   5,   5
+				correct,       memory,      1000, 0,     4,   6,   6
 				efficient,     memory,      5,    1,     7,   8,   8
-				correct,       memory,      5,    1,     22,  29,  28
+				correct,       memory,      5,    1,     14,  15,  15
 				unlocked,      memory,      1,    50,    4,   6,   6
 				efficient,     memory,      1,    50,    8,   9,   9
-				correct,       memory,      1,    50,    11,  14,  13
-				new key,       memory,      1,    0,     4,   8,   7
-				facade,        memory,      1,    0,     5,   10,  9
-				template,      memory,      1,    0,     5,   10,  9
-				joining,       memory,      1,    0,     6,   11,  10
-				joining,       memory,      5,    0,     17,  27,  26
-				separate,      memory,      1,    0,     4,   11,  9
-				once,          memory,      1,    0,     8,   12,  11
-				correct,       jdbc,        1,    0,     6,   11,  9
-				correct,       transaction, 1,    0,     4,   9,   8
-				correct,       transaction, 5,    1,     13,  29,  28
+				correct,       memory,      1,    50,    11,  12,  12
+				new key,       memory,      1,    0,     4,   6,   6
+				facade,        memory,      1,    0,     5,   8,   8
+				facade,        memory,      5,    0,     9,   11,  11
+				template,      memory,      1,    0,     5,   8,   8
+				joining,       memory,      1,    0,     6,   9,   9
+				joining,       memory,      5,    0,     5,   8,   8
+				has read,      memory,      1,    0,     7,   14,  14
+				has read,      memory,      5,    0,     6,   13,  13
+				separate,      memory,      1,    0,     4,   9,   8
+				once,          memory,      1,    0,     7,   9,   9
+				correct,       jdbc,        1,    0,     6,   9,   8
+				correct,       transaction, 1,    0,     4,   7,   7
+				correct,       transaction, 5,    1,     13,  23,  23
 				""")
 		void job(String shape, String backend, int keys, int users, int postgreSql, int mySql, int mariaDb) {
 			Instance instance = instance(backend);
@@ -120,7 +125,10 @@ class RequestCountTests {
 			List<String> locks = JpaUsers.keys(keys).stream().map((key) -> backend + ":" + key).toList();
 			Runnable work = (keys == 1) ? () -> jobs.change(OTHER) : jobs::changeAll;
 			// That backend reads the clock again if a row lock has taken a millisecond
-			Predicate<String> counts = (request) -> !backend.equals("transaction") || !request.matches(CLOCK);
+			Predicate<String> clock = (request) -> backend.equals("transaction") && request.matches(CLOCK);
+			// A transaction that has taken a second passes its gate
+			Predicate<String> gate = (request) -> keys == 1000 && request.contains("GET_LOCK('lockspring-gate-");
+			Predicate<String> counts = clock.or(gate).negate();
 			List<String> sent = this.requests.of(8, counts, () -> jobs.request(() -> {
 				if (users > 0) {
 					jobs.page(users);
@@ -143,6 +151,10 @@ class RequestCountTests {
 				case "new key" -> jobs.correct(List.of(newKey()), work);
 				case "facade" -> jobs.facade(keys, () -> jobs.unlocked(work));
 				case "joining" -> jobs.unlocked(() -> jobs.joining(keys, work));
+				case "has read" -> jobs.unlocked(() -> {
+					jobs.page(0);
+					jobs.joining(keys, work);
+				});
 				case "separate" -> jobs.unlocked(() -> jobs.separate(keys, work));
 				case "once" -> jobs.once(newKey(), work);
 				case "template" -> instance.get(LockTemplate.class)

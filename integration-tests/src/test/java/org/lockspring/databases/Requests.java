@@ -20,6 +20,8 @@ final class Requests implements AutoCloseable {
 
 	private static final String SYNC = "S\0\0\0\4";
 
+	private static final String BEGIN_OF_A_REQUEST = "Q\0\0\0\nBEGIN\0";
+
 	private static final char COM_QUERY = 3;
 
 	private final Queue<String> sent = new ConcurrentLinkedQueue<>();
@@ -46,8 +48,11 @@ final class Requests implements AutoCloseable {
 
 	/** A long request arrives in pieces, of which only one counts. */
 	private static boolean isRequest(Engine engine, String piece) {
-		return (engine == Engine.POSTGRESQL) ? piece.endsWith(SYNC) || piece.startsWith("Q\0\0")
-				: piece.length() > 4 && piece.charAt(3) == 0 && piece.charAt(4) == COM_QUERY;
+		if (engine == Engine.POSTGRESQL) {
+			return piece.endsWith(SYNC) || (piece.startsWith("Q\0\0") && !piece.startsWith(BEGIN_OF_A_REQUEST));
+		}
+		// MySQL's driver sends the header of a long packet by itself
+		return piece.length() >= 4 && piece.charAt(3) == 0 && (piece.length() == 4 || piece.charAt(4) == COM_QUERY);
 	}
 
 	DriverManagerDataSource database() {

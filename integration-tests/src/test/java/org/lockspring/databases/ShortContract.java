@@ -189,6 +189,22 @@ abstract class ShortContract extends DatabaseFixture {
 		assertThat(runs.findLast(key)).map(LockRun::outcome).contains(LockRun.Outcome.COMMITTED);
 	}
 
+	@Test
+	void severalKeysAreClaimedAtTheBeginAndInsideATransaction() {
+		Instance instance = this.fenced;
+		String first = newKey();
+		String second = newKey();
+		Runnable call = () -> instance.methods().waitingForBoth(first, second, () -> instance.increment(1));
+		call.run();
+		call.run();
+		instance.inTransaction(call);
+		instance.inTransaction(() -> {
+			instance.balance(2);
+			call.run();
+		});
+		assertThat(instance.balance(1)).isEqualTo(4);
+	}
+
 	private Instance instance(String backend) {
 		return backend.equals("jdbc") ? this.fenced : this.transaction;
 	}

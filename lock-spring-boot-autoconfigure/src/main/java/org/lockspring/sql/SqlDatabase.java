@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -125,7 +126,8 @@ public final class SqlDatabase {
 	/**
 	 * Prepare a statement for a driver.
 	 * @param sql a statement in the syntax of {@link SqlText}
-	 * @param parameters its parameters and numbers. A missing parameter is NULL
+	 * @param parameters its parameters and numbers. A missing parameter is NULL, and a
+	 * list of {@link Bound} fragments stands for them, separated by commas
 	 * @return the statement with a question mark for each value
 	 */
 	public Bound bind(String sql, Map<String, ?> parameters) {
@@ -138,9 +140,29 @@ public final class SqlDatabase {
 		List<@Nullable Object> values = new ArrayList<>(statement.parameters().size());
 		for (String name : statement.parameters()) {
 			Object value = name.equals("empty") ? "" : parameters.get(name);
-			values.add((value != null) ? this.dialect.parameter(value) : null);
+			if (value instanceof List<?> fragments) {
+				text = splice(text, values, fragments);
+			}
+			else {
+				values.add((value != null) ? this.dialect.parameter(value) : null);
+			}
 		}
 		return new Bound(text, values);
+	}
+
+	/** Replace the first question mark that has no value yet, and add the new values. */
+	private static String splice(String text, List<@Nullable Object> values, List<?> fragments) {
+		int at = -1;
+		for (int i = 0; i <= values.size(); i++) {
+			at = text.indexOf('?', at + 1);
+		}
+		StringJoiner spliced = new StringJoiner(", ", text.substring(0, at), text.substring(at + 1));
+		for (Object each : fragments) {
+			Bound fragment = (Bound) each;
+			spliced.add(fragment.text());
+			values.addAll(fragment.values());
+		}
+		return spliced.toString();
 	}
 
 	private Prepared prepare(String sql) {

@@ -33,6 +33,7 @@ final class EvictingPool {
 		}
 		catch (SQLException ex) {
 			try {
+				FencedStatement.failed(statement);
 				// Sends nothing, but shows the pool a broken connection
 				pooled.getConnection().createStatement().close();
 			}

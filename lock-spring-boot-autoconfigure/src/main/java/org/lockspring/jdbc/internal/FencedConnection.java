@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -27,10 +28,13 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 
 	private final ObservedTransaction transaction;
 
+	private final ConnectionHistory history;
+
 	private FencedConnection(Connection target, Supplier<ConnectionRules> rules, Consumer<Connection> connected) {
 		this.target = target;
 		this.connected = connected;
 		this.transaction = new ObservedTransaction(target, rules);
+		this.history = new ConnectionHistory(target);
 	}
 
 	static Connection wrap(Connection target, Supplier<ConnectionRules> rules, Consumer<Connection> connected) {
@@ -43,8 +47,20 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 
 	/** Return the pool's own connection for a wrapped one; anything else unchanged. */
 	public static @Nullable Object targetOf(@Nullable Object argument) {
-		return (argument instanceof ConnectionProxy && Proxy.isProxyClass(argument.getClass())
-				&& Proxy.getInvocationHandler(argument) instanceof FencedConnection fenced) ? fenced.target : argument;
+		FencedConnection fenced = behind(argument);
+		return (fenced != null) ? fenced.target : argument;
+	}
+
+	/** As {@link Connection#isReadOnly}, for which MySQL's driver asks the server. */
+	public static boolean isReadOnly(Connection connection) throws SQLException {
+		// A lazy proxy would connect to be unwrapped
+		FencedConnection fenced = behind(connection);
+		return (fenced != null) ? fenced.history.isReadOnly(connection) : connection.isReadOnly();
+	}
+
+	private static @Nullable FencedConnection behind(@Nullable Object proxy) {
+		return (proxy instanceof ConnectionProxy && Proxy.isProxyClass(proxy.getClass())
+				&& Proxy.getInvocationHandler(proxy) instanceof FencedConnection fenced) ? fenced : null;
 	}
 
 	@Override
@@ -58,15 +74,36 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 	}
 
 	@Override
-	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find it by identity
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+		if (mayEndTransaction(method.getName())) {
+			this.history.disturb();
+		}
+		try {
+			return ObservedResult.of(pass(proxy, method, args), method, proxy, this.history);
+		}
+		catch (Throwable ex) {
+			this.history.disturb();
+			throw ex;
+		}
+	}
+
+	/** A setter can move a driver to another server, and a validation hides its error. */
+	private static boolean mayEndTransaction(String method) {
+		return switch (method) {
+			case "commit", "rollback", "close", "abort", "isValid", "beginRequest", "endRequest" -> true;
+			default -> method.startsWith("set") && !method.equals("setSavepoint");
+		};
+	}
+
+	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find it by identity
+	private @Nullable Object pass(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		Object first = (args != null) ? args[0] : null;
 		return switch (method.getName()) {
 			case "createStatement", "prepareStatement", "prepareCall" -> {
 				Statement statement = (Statement) Objects.requireNonNull(DriverCall.send(this.target, method, args));
 				this.connected.accept(this.target);
 				yield proxy(method.getReturnType(), new FencedStatement(statement, (Connection) proxy,
-						(first instanceof String sql) ? sql : "", this.transaction));
+						(first instanceof String sql) ? sql : "", this.transaction, this.history));
 			}
 			case "commit" -> this.transaction.end(true, () -> DriverCall.send(this.target, method, args));
 			case "rollback" ->
@@ -74,6 +111,10 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 						: DriverCall.send(this.target, method, args);
 			case "setAutoCommit" -> this.transaction.setAutoCommit(Boolean.TRUE.equals(first),
 					() -> DriverCall.send(this.target, method, args));
+			case "setReadOnly" -> {
+				this.history.setReadOnly(Boolean.TRUE.equals(first));
+				yield DriverCall.send(this.target, method, args);
+			}
 			case "close" -> {
 				this.transaction.closing();
 				yield DriverCall.send(this.target, method, args);
@@ -82,12 +123,12 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 			case "unwrap" -> {
 				Object own = own(first);
 				if (own == null) {
-					this.transaction.snapshot().loseSight();
+					loseSight();
 				}
 				yield (own != null) ? own : DriverCall.send(this.target, method, args);
 			}
 			case "getTargetConnection" -> {
-				this.transaction.snapshot().loseSight();
+				loseSight();
 				yield this.target;
 			}
 			case "equals" -> proxy == first;
@@ -95,9 +136,14 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 		};
 	}
 
+	private void loseSight() {
+		this.history.loseSight();
+		this.transaction.snapshot().loseSight();
+	}
+
 	private @Nullable Object own(@Nullable Object type) {
-		return Snapshots.class.equals(type) ? this.transaction.snapshot()
-				: ConnectionWrapper.class.equals(type) ? this : null;
+		return Snapshots.class.equals(type) ? this.transaction.snapshot() : ConnectionHistory.class.equals(type)
+				? this.history : ConnectionWrapper.class.equals(type) ? this : null;
 	}
 
 }

@@ -30,6 +30,7 @@ import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.TransactionSession;
+import org.lockspring.sql.internal.BuiltInDialects;
 import org.lockspring.transaction.internal.TransactionConflictException;
 import org.lockspring.transaction.internal.TransactionState;
 
@@ -172,7 +173,7 @@ public final class JdbcSession implements TransactionSession {
 
 	/** A dialect of the application may have other statements for a claim. */
 	public boolean hasBuiltInDialect() {
-		return dialect().getClass().getPackageName().equals(SqlDialect.class.getPackageName());
+		return BuiltInDialects.include(dialect());
 	}
 
 	/** Return whether a claim may rely on how InnoDB treats locks and errors. */
@@ -305,6 +306,7 @@ public final class JdbcSession implements TransactionSession {
 	public boolean failsWith(String sql, int code) {
 		return withConnection((connection) -> {
 			try (Statement statement = connection.createStatement()) {
+				FencedStatement.exempt(statement);
 				statement.execute(sql);
 				return false;
 			}

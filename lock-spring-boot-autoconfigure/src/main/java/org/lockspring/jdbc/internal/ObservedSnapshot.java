@@ -144,6 +144,11 @@ final class ObservedSnapshot implements Snapshots {
 	}
 
 	@Override
+	public boolean hasPendingCheck() {
+		return !this.checks.isEmpty();
+	}
+
+	@Override
 	public boolean hasOnlyWritten() {
 		return this.state == State.NONE && !this.blind;
 	}

@@ -39,6 +39,9 @@ public interface Snapshots {
 	 */
 	void checkBeforeQuery(Runnable check);
 
+	/** Return whether such a check has yet to run. */
+	boolean hasPendingCheck();
+
 	/** Return whether the transaction has run no query, and nothing unknown. */
 	boolean hasOnlyWritten();
 

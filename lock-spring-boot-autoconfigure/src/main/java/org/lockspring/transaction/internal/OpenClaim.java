@@ -14,6 +14,14 @@ public interface OpenClaim {
 	void repeat();
 
 	/**
+	 * Return whether it is known, without a request, that nothing has undone the claim.
+	 * Only for the thread of the transaction.
+	 */
+	default boolean isUndisturbed() {
+		return false;
+	}
+
+	/**
 	 * Ask the resource whether the claim is in force, in the calling thread's
 	 * transaction. That must be another one than the claim's.
 	 * @param confirmed asks the lock store, if the resource cannot rule out that it is

@@ -43,6 +43,14 @@ public interface TransactionGuard {
 	 */
 	@Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token);
 
+	/**
+	 * Return this guard for several leases at once, in the thread's transaction.
+	 * @return {@code null} if it takes only single claims there
+	 */
+	default @Nullable JointGuard jointly() {
+		return null;
+	}
+
 	/** Return the wait for later transactions with the timeout of the current one. */
 	ClaimWait waitBeforeBegin();
 

@@ -1,10 +1,13 @@
 package org.lockspring.jdbc.internal.fence;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
@@ -32,6 +35,8 @@ final class BlockedKeys {
 	/** Without further callers, nobody learns that a key is free again. */
 	private static final Duration MEMORY = Duration.ofHours(1);
 
+	private static final int MAX_NAMED = 10;
+
 	private final DataSource dataSource;
 
 	private final Map<Key, Blockage> blocked = new ConcurrentHashMap<>();
@@ -41,16 +46,34 @@ final class BlockedKeys {
 	}
 
 	/**
-	 * Note that a claim has timed out.
+	 * Note that a statement has timed out. It does not tell for which of its claims, so
+	 * the next caller of each one asks.
 	 * @param serverLimit the time after which the server has ended the wait of a
 	 * transaction, if that was before the claim's own timeout
 	 */
-	void timedOut(FenceClaim claim, DataAccessException cause, @Nullable Duration serverLimit, String remedy) {
+	void timedOut(List<FenceClaim> claims, DataAccessException cause, @Nullable Duration serverLimit, String remedy) {
 		this.blocked.values().removeIf((blockage) -> blockage.forgotten.hasPassed());
-		if (this.blocked.putIfAbsent(key(claim), new Blockage(cause, serverLimit)) == null) {
-			logger.warn("Lock %s is blocked by an open transaction, and its callers fail until that ends. %s"
-				.formatted(LockRequest.describe(claim.resource()), remedy));
+		boolean known = true;
+		for (FenceClaim claim : claims) {
+			known &= this.blocked.putIfAbsent(key(claim), new Blockage(cause, serverLimit)) != null;
 		}
+		if (!known) {
+			logger.warn("Lock %s is blocked by an open transaction, and its callers fail until that ends. %s"
+				.formatted(describeAny(claims, LockRequest::describe), remedy));
+		}
+	}
+
+	/** Name the resources of which one is meant. */
+	static String describeAny(List<FenceClaim> claims, UnaryOperator<String> name) {
+		return claims.stream()
+			.limit(MAX_NAMED)
+			.map((claim) -> name.apply(claim.resource()))
+			.collect(Collectors.joining(" or ", "",
+					(claims.size() > MAX_NAMED) ? " or one of " + (claims.size() - MAX_NAMED) + " more" : ""));
+	}
+
+	boolean contains(FenceClaim claim) {
+		return find(claim) != null;
 	}
 
 	void claimed(FenceClaim claim) {

@@ -22,15 +22,15 @@ public record ClaimAdditions(List<String> rows, String assignments, String call,
 
 	static final ClaimAdditions NONE = new ClaimAdditions(List.of(), "", "", Map.of());
 
-	private static final String INSERT = "INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) VALUES ";
+	static final String INSERT = "INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) VALUES ";
 
-	private static final String KEY_ROW = "(:resource, :token, :owner, :namespace, {time})";
+	static final String KEY_ROW = "(:resource, :token, :owner, :namespace, {time})";
 
 	/**
 	 * Overflows in every SQL mode, and with any type of column. The error quotes it, and
 	 * MariaDB's driver logs that.
 	 */
-	private static final String REFUSAL = "9223372036854775807 * LENGTH(CONCAT('refused fencing token: ', resource))";
+	static final String REFUSAL = "9223372036854775807 * LENGTH(CONCAT('refused fencing token: ', resource))";
 
 	static ClaimAdditions of(List<String> rows, Map<String, ?> parameters) {
 		return new ClaimAdditions(rows, "", "", parameters);
@@ -79,9 +79,13 @@ public record ClaimAdditions(List<String> rows, String assignments, String call,
 	}
 
 	private String statement(Stream<String> keyRow, String update) {
-		return Stream
-			.concat(keyRow, this.rows.stream().map((name) -> "(" + name + ", :token, :mark, :namespace, {time})"))
+		return Stream.concat(keyRow, this.rows.stream().map(ClaimAdditions::furtherRow))
 			.collect(Collectors.joining(", ", INSERT, " ON DUPLICATE KEY UPDATE " + update + this.assignments));
+	}
+
+	/** Return the values of one of the {@link #rows}. */
+	static String furtherRow(String name) {
+		return "(" + name + ", :token, :mark, :namespace, {time})";
 	}
 
 	/** Let an upsert make the call, whether it inserts its row or not. */

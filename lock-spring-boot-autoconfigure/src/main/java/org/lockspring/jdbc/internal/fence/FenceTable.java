@@ -18,8 +18,6 @@ import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
-import org.lockspring.sql.internal.Snapshots;
-import org.lockspring.transaction.internal.TransactionConflictException;
 
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -98,16 +96,13 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	 */
 	void claimInTransaction(FenceClaim claim, boolean hasRead, boolean expired) {
 		if (hasRead && this.session.mayHaveStaleSnapshot()) {
-			List<SqlRow> newest = lockRow(claim);
-			Snapshots seen = this.session.withConnection(Snapshots::of).filter(Snapshots::hasOnlyWritten).orElse(null);
-			if (seen != null && newest.size() == 1 && claim.follows(newest.get(0))) {
-				// Only a trigger can have taken the snapshot, and the comparison would
-				// take it. Meanwhile the locked row keeps others out, and the claim is
-				// repeated before the commit
-				seen.checkBeforeQuery(() -> requireNewSnapshot(claim, lockRow(claim)));
+			SnapshotComparison comparison = new SnapshotComparison(this.session, List.of(claim), () -> lockRow(claim),
+					() -> select("{fence_select}", claim));
+			SnapshotComparison.Rows newest = lockRow(claim);
+			if (comparison.postpone(newest)) {
 				return;
 			}
-			requireNewSnapshot(claim, newest);
+			comparison.require(newest);
 		}
 		if (expired) {
 			claimAndCount(claim, false);
@@ -148,23 +143,14 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	}
 
 	/** Lock the row without changing it, and return its newest version. */
-	private List<SqlRow> lockRow(FenceClaim claim) {
-		Map<String, ?> row = row(claim);
-		this.session.insertUnlessPresent(this.added.insert(), row);
-		return this.session.query("{fence_select_newest}", row);
+	private SnapshotComparison.Rows lockRow(FenceClaim claim) {
+		this.session.insertUnlessPresent(this.added.insert(), row(claim));
+		return select("{fence_select_newest}", claim);
 	}
 
-	/**
-	 * Compare the transaction's snapshot with the newest claim, as other databases do.
-	 */
-	private void requireNewSnapshot(FenceClaim claim, List<SqlRow> newest) {
-		// After the wait: this query takes the snapshot if there is none yet
-		List<SqlRow> snapshot = this.session.query("{fence_select}", row(claim));
-		if (!claim.isCurrent(snapshot, newest)) {
-			throw new TransactionConflictException(("The transaction has read data before it claimed '%s', and another "
-					+ "holder has changed data since")
-				.formatted(claim.resource()));
-		}
+	private SnapshotComparison.Rows select(String query, FenceClaim claim) {
+		List<SqlRow> found = this.session.query(query, row(claim));
+		return (same) -> found;
 	}
 
 	/**

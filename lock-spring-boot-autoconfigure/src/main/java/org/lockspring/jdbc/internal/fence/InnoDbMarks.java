@@ -9,9 +9,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -77,8 +79,20 @@ public final class InnoDbMarks implements MarkStatements {
 	@Override
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
 		FenceTable brief = table.withTimeout(GRACE);
-		return completes(table.session(), () -> claim
-			.accept(mark.terminable() ? brief.with(ClaimAdditions.of(List.of(NAME), parameters(mark))) : brief));
+		return completes(table.session(), () -> claim.accept(mark.terminable() ? brief.with(row(mark)) : brief));
+	}
+
+	@Override
+	public boolean tryClaims(JointTable table, List<Mark> marks, Predicate<JointTable> claim) {
+		JointTable marked = table.withMarks(
+				marks.stream().filter(Mark::terminable).collect(Collectors.toMap(Mark::claim, InnoDbMarks::row)),
+				GRACE);
+		AtomicBoolean accepted = new AtomicBoolean();
+		return completes(table.session(), () -> accepted.set(claim.test(marked))) && accepted.get();
+	}
+
+	private static ClaimAdditions row(Mark mark) {
+		return ClaimAdditions.of(List.of(NAME), parameters(mark));
 	}
 
 	@Override

@@ -2,8 +2,10 @@ package org.lockspring.jdbc.internal.fence;
 
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -105,10 +107,10 @@ public final class JdbcClaims {
 			this.blocked.claimed(claim);
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
-			throw blocked(claim, ex, null);
+			throw blocked(List.of(claim), ex, null);
 		}
 		catch (DataAccessException ex) {
-			throw LockFailure.isConcurrent(ex) ? timedOut(claim.resource(), ex)
+			throw LockFailure.isConcurrent(ex) ? timedOut(List.of(claim), ex)
 					: new LockUnavailableException("The fencing guard cannot claim '%s' in its database: %s"
 						.formatted(claim.resource(), ex.getMessage()), ex, true);
 		}
@@ -126,7 +128,7 @@ public final class JdbcClaims {
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimInTransaction}. */
 	public void claimInTransaction(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
-		watch(claim, () -> statements.claimInTransaction(table(), claim, hasRead, timeoutInTransaction()));
+		watch(List.of(claim), () -> statements.claimInTransaction(table(), claim, hasRead, timeoutInTransaction()));
 		this.blocked.claimed(claim);
 	}
 
@@ -148,23 +150,61 @@ public final class JdbcClaims {
 		return witnessed(claim, (table) -> statements.claimAndCheck(table, claim));
 	}
 
+	/** Return whether the thread's transaction can use a {@link JointTable}. */
+	boolean claimsJointly() {
+		return this.witnesses.areAvailable(table().session());
+	}
+
+	/**
+	 * Make several claims in the thread's transaction, with one witness.
+	 * @return {@code null} if they have to be made one by one
+	 */
+	@Nullable Witness claimJointly(List<FenceClaim> claims, List<Claimant> claimants, boolean hasRead) {
+		if (claims.stream().anyMatch(this.blocked::contains)) {
+			return null;
+		}
+		// Not a member's witness, which that one takes again after a rollback to a
+		// savepoint, and which would then confirm the others too
+		FenceClaim first = claims.get(0);
+		FenceClaim all = new FenceClaim("#joint:" + first.resource(), first.token(), first.namespace(), first.sent());
+		return witnessed(claims, all, (table) -> claimJointly(new JointTable(table, claims), claimants, hasRead));
+	}
+
+	/** Repeat such claims, and return whether all were accepted. */
+	boolean repeatJointly(List<FenceClaim> claims, List<Claimant> claimants) {
+		AtomicBoolean accepted = new AtomicBoolean();
+		if (claims.stream().noneMatch(this.blocked::contains)) {
+			watch(claims, () -> accepted.set(claimJointly(new JointTable(table(), claims), claimants, false)));
+		}
+		return accepted.get();
+	}
+
+	private boolean claimJointly(JointTable table, List<Claimant> claimants, boolean hasRead) {
+		return stale().map((ending) -> ending.claimJointly(table, claimants, hasRead))
+			.orElseGet(() -> table.claim(hasRead));
+	}
+
 	private @Nullable Witness witnessed(FenceClaim claim, Predicate<FenceTable> statements) {
+		return witnessed(List.of(claim), claim, statements);
+	}
+
+	private @Nullable Witness witnessed(List<FenceClaim> claims, FenceClaim subject, Predicate<FenceTable> statements) {
 		AtomicReference<@Nullable Witness> witness = new AtomicReference<>();
-		watch(claim, () -> witness
-			.set(this.witnesses.take(table().session(), claim, (added) -> statements.test(table().with(added)))));
+		watch(claims, () -> witness
+			.set(this.witnesses.take(table().session(), subject, (added) -> statements.test(table().with(added)))));
 		return witness.get();
 	}
 
-	private void watch(FenceClaim claim, Runnable statements) {
+	private void watch(List<FenceClaim> claims, Runnable statements) {
 		Duration timeout = timeoutInTransaction();
 		ClaimDeadline deadline = ClaimDeadline.after(timeout);
 		try {
-			this.blocked.requireTime(claim);
+			claims.forEach(this.blocked::requireTime);
 			use(table(), statements);
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
 			Duration left = deadline.left();
-			throw blocked(claim, ex, (left.compareTo(TIMER_PRECISION) > 0) ? timeout.minus(left) : null);
+			throw blocked(claims, ex, (left.compareTo(TIMER_PRECISION) > 0) ? timeout.minus(left) : null);
 		}
 	}
 
@@ -175,7 +215,7 @@ public final class JdbcClaims {
 			use(found, () -> found.claim(claim, false));
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
-			throw timedOut(claim.resource(), ex);
+			throw timedOut(List.of(claim), ex);
 		}
 	}
 
@@ -229,22 +269,22 @@ public final class JdbcClaims {
 		}
 	}
 
-	private LockUnavailableException timedOut(String resource, DataAccessException cause) {
+	private LockUnavailableException timedOut(List<FenceClaim> claims, DataAccessException cause) {
 		return new LockUnavailableException(
-				("'%s' could not be claimed within %d ms: an earlier holder's transaction is still open. If it has "
+				("%s could not be claimed within %d ms: an earlier holder's transaction is still open. If it has "
 						+ "stalled, set " + TerminationSettings.PROPERTY
 						+ "=true, or the database's timeout for idle transactions (PostgreSQL: "
 						+ "idle_in_transaction_session_timeout). Less often, it waits for this call's HTTP response: "
 						+ "then send the request outside of the transaction. On MySQL and MariaDB, it can "
 						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
-					.formatted(resource, this.claimTimeout.toMillis()),
+					.formatted(BlockedKeys.describeAny(claims, "'%s'"::formatted), this.claimTimeout.toMillis()),
 				cause, true);
 	}
 
-	private LockUnavailableException blocked(FenceClaim claim, DataAccessException cause,
+	private LockUnavailableException blocked(List<FenceClaim> claims, DataAccessException cause,
 			@Nullable Duration serverLimit) {
-		this.blocked.timedOut(claim, cause, serverLimit, stale().map((ending) -> ending.remedy(cause)).orElse(REMEDY));
-		LockUnavailableException failure = timedOut(claim.resource(), cause);
+		this.blocked.timedOut(claims, cause, serverLimit, stale().map((ending) -> ending.remedy(cause)).orElse(REMEDY));
+		LockUnavailableException failure = timedOut(claims, cause);
 		failure.addSuppressed(new AlreadyLogged());
 		return failure;
 	}

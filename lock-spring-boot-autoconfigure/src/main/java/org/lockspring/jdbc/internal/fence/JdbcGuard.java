@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 import javax.sql.DataSource;
@@ -23,9 +24,11 @@ import org.lockspring.jdbc.internal.TrailingWrites;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
+import org.lockspring.sql.internal.Snapshots;
 import org.lockspring.transaction.internal.ClaimRepetition;
 import org.lockspring.transaction.internal.ClaimWait;
 import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.JointGuard;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TransactionGuard;
 import org.lockspring.transaction.internal.TransactionReports;
@@ -173,6 +176,11 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	}
 
 	@Override
+	public @Nullable JointGuard jointly() {
+		return this.claims.claimsJointly() ? new Joint() : null;
+	}
+
+	@Override
 	public ClaimWait waitBeforeBegin() {
 		Duration timeout = this.claims.timeoutInTransaction();
 		return (resource, token, lease) -> this.claims.awaitBeforeBegin(describe(resource, token), timeout, lease);
@@ -180,8 +188,11 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	private OpenClaim openClaim(String resource, FencingToken token, Witness witness) {
 		JdbcSession session = this.claims.table().session();
+		// A claim that has put off its comparison leaves the token to its repetition
+		boolean unwritten = session.withConnection(Snapshots::of).filter(Snapshots::hasPendingCheck).isPresent();
 		WitnessedClaim open = new WitnessedClaim(OpenTransaction.connection(this.dataSource), witness, session,
-				(connection) -> this.claims.claimOn(connection, begin(resource, token)));
+				(connection) -> this.claims.claimOn(connection, begin(resource, token)),
+				unwritten ? null : OpenTransaction.mark(this.dataSource));
 		return this.claims.stale().map((stale) -> stale.terminable(open, describe(resource, token))).orElse(open);
 	}
 
@@ -233,10 +244,14 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	public void checkCommits(String resource, FencingToken token) {
 		FenceTable found = this.claims.table();
 		this.claims.use(found, () -> {
-			if (found.hasNewer(new FenceClaim(InnerCommits.of(resource), token, this.namespace, true))) {
+			if (found.hasNewer(innerCommit(resource, token))) {
 				recordCommit(resource, token); // explains the refusal
 			}
 		});
+	}
+
+	private FenceClaim innerCommit(String resource, FencingToken token) {
+		return new FenceClaim(InnerCommits.of(resource), token, this.namespace, true);
 	}
 
 	@Override
@@ -322,6 +337,40 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 				connection) -> connection.getMetaData().getURL().replaceFirst("[?;].*", "") + " "
 						+ connection.getCatalog() + " " + connection.getSchema();
 		return this.dataSource.equals(other.dataSource) || inspect(location).equals(other.inspect(location));
+	}
+
+	private final class Joint implements JointGuard {
+
+		@Override
+		public List<OpenClaim> openClaims(List<Member> members, boolean hasRead) {
+			Witness witness = JdbcGuard.this.claims.claimJointly(beginAll(members), claimants(members), hasRead);
+			return (witness == null) ? List.of()
+					: members.stream().map((member) -> openClaim(member.resource(), member.token(), witness)).toList();
+		}
+
+		@Override
+		public boolean repeat(List<Member> members) {
+			return joinsCurrentTransaction()
+					&& JdbcGuard.this.claims.repeatJointly(beginAll(members), claimants(members));
+		}
+
+		@Override
+		public boolean hasNewerCommits(List<Member> members) {
+			JointTable records = new JointTable(JdbcGuard.this.claims.table(),
+					members.stream().map((member) -> innerCommit(member.resource(), member.token())).toList());
+			AtomicBoolean found = new AtomicBoolean();
+			JdbcGuard.this.claims.use(records.table(), () -> found.set(records.hasNewer()));
+			return found.get();
+		}
+
+		private List<FenceClaim> beginAll(List<Member> members) {
+			return members.stream().map((member) -> begin(member.resource(), member.token())).toList();
+		}
+
+		private static List<Claimant> claimants(List<Member> members) {
+			return members.stream().map(Member::claimant).toList();
+		}
+
 	}
 
 }

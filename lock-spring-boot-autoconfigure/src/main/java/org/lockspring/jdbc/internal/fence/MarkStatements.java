@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.sql.internal.FenceClaim;
@@ -34,6 +35,13 @@ public interface MarkStatements {
 	 * the claim. The caller's transaction can continue
 	 */
 	boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim);
+
+	/**
+	 * As {@link #tryClaim}, for the claims of a table.
+	 * @param marks those of the claims that have one
+	 * @return also {@code false} if the ordinary claim returns that
+	 */
+	boolean tryClaims(JointTable table, List<Mark> marks, Predicate<JointTable> claim);
 
 	/** As {@link FenceTable#claimAndCheck}, with a mark. */
 	default boolean claimAndCheck(FenceTable table, Mark mark) {

@@ -33,6 +33,11 @@ record MarkedClaim(WitnessedClaim open, FenceClaim claim, MarkedTransaction tran
 	}
 
 	@Override
+	public boolean isUndisturbed() {
+		return this.open.isUndisturbed();
+	}
+
+	@Override
 	public ClaimStatus status(BooleanSupplier confirmed) {
 		return this.open.status(confirmed);
 	}

@@ -2,11 +2,14 @@ package org.lockspring.jdbc.internal.fence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.sql.SqlRow;
@@ -53,6 +56,16 @@ final class PostgreSqlMarks implements MarkStatements {
 
 	private static final String CLAIM_AND_CHECK = CLAIM + " AND (NOT ({may_scan}) OR NOT EXISTS "
 			+ "(SELECT 1 FROM lock_fence AS other WHERE other.resource = :inner AND other.token > :token))";
+
+	/** The parameters of a {@link #MARK}. */
+	private static final List<String> COLUMNS = List.of("row", "high", "low", "terminable", "upper", "lower", "id");
+
+	// Stops at the first key that is taken, and before any row is locked
+	private static final String MARK_ALL = """
+			NOT EXISTS (SELECT 1 FROM unnest(CAST(:row AS BIGINT[]), CAST(:high AS INT[]), CAST(:low AS INT[]),
+				CAST(:terminable AS INT[]), CAST(:upper AS INT[]), CAST(:lower AS INT[]), CAST(:id AS INT[]))
+				AS mark (m_row, m_high, m_low, m_terminable, m_upper, m_lower, m_id) WHERE (%s) IS NOT TRUE)"""
+		.formatted(MARK.replace(":", "m_"));
 
 	private static final String BORROW = "SELECT 1 WHERE pg_try_advisory_xact_lock_shared(%s, :other) AND %s FOR SHARE"
 		.formatted(GATE, SHOW);
@@ -117,6 +130,19 @@ final class PostgreSqlMarks implements MarkStatements {
 		}
 		claim.accept(table); // explains a refusal
 		return true;
+	}
+
+	@Override
+	public boolean tryClaims(JointTable table, List<Mark> marks, Predicate<JointTable> claim) {
+		List<Map<String, ?>> rows = marks.stream().<Map<String, ?>>map(PostgreSqlMarks::parameters).toList();
+		Map<String, long[]> arrays = new HashMap<>();
+		for (String column : COLUMNS) {
+			arrays.put(column,
+					rows.stream()
+						.mapToLong((row) -> ((Number) Objects.requireNonNull(row.get(column))).longValue())
+						.toArray());
+		}
+		return claim.test(table.onlyIf(MARK_ALL, arrays));
 	}
 
 	@Override

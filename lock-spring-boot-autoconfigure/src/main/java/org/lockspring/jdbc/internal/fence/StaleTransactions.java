@@ -2,6 +2,8 @@ package org.lockspring.jdbc.internal.fence;
 
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -101,6 +103,31 @@ public final class StaleTransactions {
 	/** Return the statements for the claims of one lease. */
 	public ClaimStatements claimsOf(Claimant claimant) {
 		return new Terminating(claimant);
+	}
+
+	/**
+	 * Make several claims with their marks. This ends no transaction, which is left to
+	 * the single claims.
+	 * @param claimants the lease of each claim, in the same order
+	 * @return {@code false} as {@link JointTable#claim}, or if a marked transaction may
+	 * block a claim
+	 */
+	boolean claimJointly(JointTable table, List<Claimant> claimants, boolean hasRead) {
+		List<Mark> marks = new ArrayList<>();
+		current(table.session()).ifPresent((own) -> {
+			for (int i = 0; i < claimants.size(); i++) {
+				own.mark(table.claims().get(i), claimants.get(i)).ifPresent(marks::add);
+			}
+		});
+		if (marks.isEmpty()) {
+			return table.claim(hasRead);
+		}
+		try {
+			return statements(table.session()).orElseThrow().tryClaims(table, marks, (marked) -> marked.claim(hasRead));
+		}
+		catch (DataAccessException ex) {
+			throw this.rights.explain(marks.get(0).claim(), ex);
+		}
 	}
 
 	/** Return what to do about a blockage that no termination has ended. */

@@ -6,7 +6,9 @@ import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.BorrowedConnection;
+import org.lockspring.jdbc.internal.ConnectionHistory;
 import org.lockspring.jdbc.internal.ConnectionLocks;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
@@ -19,16 +21,25 @@ import org.lockspring.transaction.internal.OpenClaim;
  * @param connection the connection of that transaction
  * @param session runs statements in the transaction of the calling thread
  * @param repetition sends the claim through a data source
+ * @param mark the end of the claim in the history of its connection, if that is known
  */
 public record WitnessedClaim(Connection connection, Witness witness, JdbcSession session,
-		Consumer<DataSource> repetition) implements OpenClaim {
+		Consumer<DataSource> repetition, ConnectionHistory.@Nullable Mark mark) implements OpenClaim {
 
 	@Override
 	public void repeat() {
+		if (this.mark != null) {
+			this.mark.disturb();
+		}
 		ConnectionLocks.with(this.connection, () -> {
 			this.repetition.accept(new BorrowedConnection(OpenTransaction.unwrap(this.connection)));
 			return true;
 		});
+	}
+
+	@Override
+	public boolean isUndisturbed() {
+		return this.mark != null && this.mark.isUndisturbed();
 	}
 
 	@Override

@@ -40,15 +40,28 @@ public final class Witnesses {
 	 * @return {@code null} if it has not
 	 */
 	@Nullable Witness take(JdbcSession session, FenceClaim claim, Predicate<ClaimAdditions> send) {
+		Taken taken = taken(session);
+		return (taken != null) ? taken.take(claim, send) : WitnessSource.NONE.take(claim, false, send);
+	}
+
+	/**
+	 * Return whether the claims of the thread's transaction can have witnesses. Its
+	 * server is then known to be PostgreSQL, MySQL or MariaDB itself.
+	 */
+	boolean areAvailable(JdbcSession session) {
+		Taken taken = taken(session);
+		return taken != null && !taken.source.equals(WitnessSource.NONE);
+	}
+
+	private @Nullable Taken taken(JdbcSession session) {
 		TransactionCallbacks callbacks = TransactionState.current().callbacks().orElse(null);
 		// Otherwise, nothing would tell when the connection's transaction ends
 		if (callbacks == null || !OpenTransaction.isCurrent(this.dataSource)) {
-			return WitnessSource.NONE.take(claim, false, send);
+			return null;
 		}
 		List<?> transaction = List.of(this, TransactionState.current().status().orElseThrow());
-		return callbacks.state(Transactions.class, Transactions::new).taken
-			.computeIfAbsent(transaction, (absent) -> new Taken(source(session, callbacks)))
-			.take(claim, send);
+		return callbacks.state(Transactions.class, Transactions::new).taken.computeIfAbsent(transaction,
+				(absent) -> new Taken(source(session, callbacks)));
 	}
 
 	private WitnessSource source(JdbcSession session, TransactionCallbacks callbacks) {

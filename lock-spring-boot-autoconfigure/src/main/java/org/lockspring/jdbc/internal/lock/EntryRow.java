@@ -58,7 +58,7 @@ final class EntryRow {
 
 	private static final String FIND = "SELECT owner, token, expires_at, {now} FROM lock_entry WHERE name = :name";
 
-	private static final Answer NO_ROW = new Answer(false, 0, 0, "");
+	static final Answer NO_ROW = new Answer(false, 0, 0, "");
 
 	private static final Answer GRANTED_UNREAD = new Answer(true, UNKNOWN_TOKEN, 0, "");
 

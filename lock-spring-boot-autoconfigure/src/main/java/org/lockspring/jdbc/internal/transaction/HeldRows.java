@@ -10,6 +10,7 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLostException;
+import org.lockspring.jdbc.internal.ConnectionHistory.Mark;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.transaction.internal.OwnCallback;
 
@@ -28,7 +29,7 @@ final class HeldRows implements OwnCallback {
 
 	private final DataSource dataSource;
 
-	private final Map<String, Long> tokens = new HashMap<>();
+	private final Map<String, Held> tokens = new HashMap<>();
 
 	/** The changes of the tokens, oldest first. */
 	private final Deque<Change> changes = new ArrayDeque<>();
@@ -73,15 +74,17 @@ final class HeldRows implements OwnCallback {
 
 	/** Return the token of a row, if this transaction still has its lock. */
 	@Nullable Long find(String name) {
-		Long held = this.tokens.get(name);
-		return (held != null && this.rows.isLocked(name, held)) ? held : null;
+		Held held = this.tokens.get(name);
+		// No mark replaces this query: a section must not start on a dead connection
+		return (held != null && this.rows.isLocked(name, held.token())) ? held.token() : null;
 	}
 
+	/** Note the token that the transaction has just written. */
 	void add(String name, long token) {
-		Long held = this.tokens.get(name);
+		Held held = this.tokens.get(name);
 		// If the first lock was lost, so was what was written under it
 		if (held == null || !this.rows.canLoseLocks()) {
-			this.tokens.put(name, token);
+			this.tokens.put(name, new Held(token, OpenTransaction.mark(this.dataSource)));
 			this.changes.addLast(new Change(name, held));
 		}
 	}
@@ -130,8 +133,8 @@ final class HeldRows implements OwnCallback {
 	}
 
 	private void requireLocks() {
-		this.tokens.forEach((name, token) -> {
-			if (!this.rows.isLocked(name, token)) {
+		this.tokens.forEach((name, held) -> {
+			if (!held.isUndisturbed() && !this.rows.isLocked(name, held.token())) {
 				throw new LockLostException(
 						("Lock '%s' was lost before the transaction committed, and it is rolled back: the database had "
 								+ "already rolled back its first part, probably because of a deadlock. Do not "
@@ -141,7 +144,16 @@ final class HeldRows implements OwnCallback {
 		});
 	}
 
-	private record Change(String name, @Nullable Long before) {
+	/** A token, and the point in the connection's history at which it was written. */
+	private record Held(long token, @Nullable Mark mark) {
+
+		boolean isUndisturbed() {
+			return this.mark != null && this.mark.isUndisturbed();
+		}
+
+	}
+
+	private record Change(String name, @Nullable Held before) {
 	}
 
 }

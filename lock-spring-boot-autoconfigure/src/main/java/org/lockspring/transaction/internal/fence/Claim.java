@@ -10,6 +10,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.transaction.internal.JointGuard;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TransactionConflictException;
 import org.lockspring.transaction.internal.TransactionGuard;
@@ -29,7 +30,8 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * it began under has lasted: until now, or until its lender's commit.
  * <p>
  * {@link #runChecks} shows the checks before a commit in their order, and the
- * {@link ClaimPlan} which of them run.
+ * {@link ClaimPlan} which of them run. The owners of several keys may share their
+ * requests in a {@link JointClaim}.
  */
 final class Claim {
 
@@ -59,6 +61,9 @@ final class Claim {
 	/** The loan under which the transaction began, even if it has another one now. */
 	private @Nullable Loan firstLoan;
 
+	/** {@code null} unless it shares its requests with those of other keys. */
+	private @Nullable JointClaim joint;
+
 	/** Whether the claim's request has looked for the inner commits of newer holders. */
 	private boolean lookedUp;
 
@@ -74,6 +79,39 @@ final class Claim {
 		this.tokens = tokens;
 		this.guard = claimant.at(key.guard());
 		this.own = new SharedClaim(key, openClaims, claimant.lease(), plan);
+	}
+
+	ClaimKey key() {
+		return this.key;
+	}
+
+	ClaimPlan plan() {
+		return this.plan;
+	}
+
+	boolean isValid() {
+		return this.claimant.lease().isValid();
+	}
+
+	JointGuard.Member describe() {
+		return new JointGuard.Member(this.key.resource(), this.key.token(), this.claimant);
+	}
+
+	/** Return {@code null} if this claim is borrowed, or has to be sent by itself. */
+	@Nullable JointGuard jointGuard() {
+		return this.openClaims.containsKey(this.key) ? null : this.guard.jointly();
+	}
+
+	/**
+	 * Become the key's owner ahead of {@link #make}, unless it has one. Other threads
+	 * then wait for that call, or for {@link #end}.
+	 */
+	boolean reserve() {
+		return this.openClaims.putIfAbsent(this.key, this.own) == null;
+	}
+
+	void join(JointClaim joint) {
+		this.joint = joint;
 	}
 
 	/**
@@ -111,6 +149,10 @@ final class Claim {
 	}
 
 	private OpenClaim firstClaim() {
+		OpenClaim joined = (this.joint != null) ? this.joint.open(this) : null;
+		if (joined != null) {
+			return joined;
+		}
 		if (this.plan.lookup() == ClaimPlan.Lookup.WITH_CLAIM) {
 			OpenClaim checked = this.guard.claimAndCheckCommits(this.key.resource(), this.key.token());
 			if (checked != null) {
@@ -145,7 +187,7 @@ final class Claim {
 
 	/** Ensure right before the commit that a claim is in force until {@link #end}. */
 	void secure() {
-		if (!this.loanSecured) {
+		if (!this.loanSecured && !(this.joint != null && this.joint.secure(this))) {
 			runChecks();
 			this.loanSecured = this.loan != null;
 		}
@@ -156,9 +198,7 @@ final class Claim {
 		if (isOwner()) {
 			// First, because a borrower's repetition may still find the connection lost
 			close();
-			// Borrowers may rely on this commit, which PostgreSQL would also report for
-			// an aborted transaction
-			if (this.plan.repeatsClaim() || (this.own.crossesThreads() && !isTokenCommitted())) {
+			if (needsRepetition()) {
 				this.guard.claim(this.key.resource(), this.key.token(), Admission.PLAIN);
 			}
 		}
@@ -183,6 +223,14 @@ final class Claim {
 		}
 	}
 
+	/** Return whether an owner that has closed its claim must send it again. */
+	boolean needsRepetition() {
+		// Borrowers may rely on this commit, which PostgreSQL would also report for an
+		// aborted transaction
+		return this.own.crossesThreads() ? this.plan.repeatsClaim() || !isTokenCommitted()
+				: this.plan.repeatsClaim() && !this.own.claim().isUndisturbed();
+	}
+
 	private RuntimeException interrupted() {
 		return new TransactionConflictException(
 				("The transaction relied on another one under lock %s, whose claim was undone meanwhile, as by a "
@@ -198,7 +246,7 @@ final class Claim {
 	 */
 	private boolean borrow(Predicate<Loan> usable) {
 		SharedClaim other;
-		while ((other = this.openClaims.putIfAbsent(this.key, this.own)) != null) {
+		while ((other = this.openClaims.putIfAbsent(this.key, this.own)) != null && !other.equals(this.own)) {
 			if (other.isLendable()) {
 				this.loan = (this.loan != null && this.loan.lender().equals(other)) ? this.loan : loanOf(other);
 				if (usable.test(this.loan)) {

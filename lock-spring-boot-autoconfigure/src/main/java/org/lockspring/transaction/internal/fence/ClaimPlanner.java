@@ -79,13 +79,22 @@ final class ClaimPlanner {
 	/** Learn from the sole transaction that has just begun, if it is its first run. */
 	void learn(ManagedLease lease, List<FencingGuard> joining) {
 		String declared = lease.request().transaction();
-		if (this.sufficient.containsKey(declared)) {
+		if (hasLearned(lease)) {
 			return;
 		}
 		Map<FencingGuard, ClaimWait> found = new LinkedHashMap<>();
 		joining.forEach((guard) -> found.put(guard, TransactionGuard.of(guard).waitBeforeBegin()));
 		this.waits.put(declared, found);
-		this.sufficient.put(declared, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
+		remember(lease, joining.stream().filter(FencingGuard::readsAfterClaim).toList());
+	}
+
+	boolean hasLearned(ManagedLease lease) {
+		return this.sufficient.containsKey(lease.request().transaction());
+	}
+
+	/** Remember the guards at which the claim of the sole transaction is enough. */
+	void remember(ManagedLease lease, List<FencingGuard> guards) {
+		this.sufficient.put(lease.request().transaction(), guards);
 	}
 
 	/**
@@ -129,7 +138,7 @@ final class ClaimPlanner {
 		return ClaimPlan.of(occasion, facts);
 	}
 
-	private List<FencingGuard> sufficient(ManagedLease lease) {
+	List<FencingGuard> sufficient(ManagedLease lease) {
 		return this.sufficient.getOrDefault(lease.request().transaction(), List.of());
 	}
 

@@ -1,0 +1,24 @@
+package org.lockspring.sql.internal;
+
+import java.util.regex.Pattern;
+
+/** Recognizes the statements of an application that cannot end its transaction. */
+public final class PlainSql {
+
+	/**
+	 * MySQL and MariaDB execute a comment that begins with an exclamation mark, and
+	 * PostgreSQL nests comments.
+	 */
+	private static final Pattern PLAIN = Pattern.compile(
+			"(?:[\\s(]|/\\*(?!M?!)(?>.*?(?=/\\*|\\*/))\\*/)*+(?:select|with|insert|update|delete|replace)\\b",
+			Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+
+	private PlainSql() {
+	}
+
+	/** Return whether a text is one query or DML statement. */
+	public static boolean isPlain(String sql) {
+		return sql.indexOf(';') < 0 && PLAIN.matcher(sql).lookingAt();
+	}
+
+}
