@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
@@ -20,9 +21,12 @@ import org.lockspring.core.ReactiveLockTemplate;
 import org.lockspring.r2dbc.internal.FencedTransaction;
 import org.lockspring.r2dbc.internal.R2dbcClaims;
 import org.lockspring.r2dbc.internal.TransactionClaims;
+import org.lockspring.r2dbc.internal.TransactionPlan;
 import org.lockspring.transaction.internal.WatchedCommits;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.InfrastructureProxy;
@@ -39,7 +43,8 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
  * the transaction does not begin.</li>
  * <li>Before the commit, the leases must still be valid, and the tokens are claimed
  * again, because an error or a rollback to a savepoint may have undone the first claim.
- * Otherwise, the transaction rolls back.</li>
+ * Otherwise, the transaction rolls back. On PostgreSQL, a transaction that is the entire
+ * critical section claims only once if nothing can have undone that claim.</li>
  * </ol>
  * Read-only transactions are not fenced. A transaction inside another one
  * ({@code REQUIRES_NEW}) relies on the claim of the outer one, which it would otherwise
@@ -98,9 +103,18 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		// The database may answer on a thread that has no lease
 		return ReactiveLockTemplate.currentLeases().flatMap((leases) -> {
 			AtomicBoolean settled = new AtomicBoolean();
+			TransactionPlan plan = TransactionPlan.of(this.guard.planner(), definition, leases,
+					!FencedTransaction.all(current).isEmpty());
+			Mono<Void> begin = super.doBegin(current, transaction, definition);
 			return watch(definition.isReadOnly(), WatchedCommits::begin)
-				.then(super.doBegin(current, transaction, definition))
-				.then(Mono.defer(() -> fence(current, transaction, definition, leases)))
+				.then(plan.isSole() ? begin.contextWrite(Watching.SOLE) : begin)
+				.then(Mono.defer(() -> fence(current, transaction, definition, leases, plan)))
+				// The caller learns the same as from a claim before the transaction
+				.onErrorMap(Exception.class,
+						(ex) -> plan.unclaimedLock()
+							.<Exception>map((lock) -> this.guard.claims().translate(lock, ex))
+							.orElse(ex))
+				.onErrorResume((ex) -> watch(definition.isReadOnly(), WatchedCommits::rollBack).then(Mono.error(ex)))
 				.doOnTerminate(() -> settled.set(true))
 				// Only after the pool has seen the cancellation. Otherwise, this
 				// transaction could get the connection of an outer one, and keep it
@@ -113,16 +127,16 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 	}
 
 	private Mono<Void> fence(TransactionSynchronizationManager current, Object transaction,
-			TransactionDefinition definition, List<LockLease> leases) {
+			TransactionDefinition definition, List<LockLease> leases, TransactionPlan plan) {
 		FencedTransaction fenced = new FencedTransaction(current, obtainConnectionFactory(), this.guard,
-				this.guard.claims(), transaction, definition.isReadOnly());
+				this.guard.claims(), transaction, definition.isReadOnly(), plan);
 		fenced.register();
-		return fenced.claims()
-			.begin(leases)
-			.onErrorResume((ex) -> fenced.rollback()
-				.onErrorComplete()
-				.then(doCleanupAfterCompletion(current, transaction))
-				.then(Mono.error(ex)));
+		return fenced.claims().begin(leases).onErrorResume((ex) -> {
+			// The claim is still running, and the rollback would wait for it
+			Mono<Void> end = (ex instanceof TimeoutException) ? Mono.fromRunnable(() -> abandon(current))
+					: fenced.rollback().onErrorComplete().then(doCleanupAfterCompletion(current, transaction));
+			return end.then(Mono.error(ex));
+		});
 	}
 
 	/**
@@ -202,9 +216,14 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 	private record Watching(ConnectionFactory target,
 			R2dbcClaims claims) implements ConnectionFactory, InfrastructureProxy {
 
+		/** Marks the transaction that is the entire critical section of a lease. */
+		private static final ContextView SOLE = Context.of(Watching.class, true);
+
 		@Override
 		public Mono<Connection> create() {
-			return Mono.from(this.target.create()).map(this.claims::watch);
+			Mono<Connection> created = Mono.from(this.target.create());
+			return Mono.deferContextual((context) -> created
+				.map((connection) -> this.claims.watch(connection, context.hasKey(Watching.class))));
 		}
 
 		@Override

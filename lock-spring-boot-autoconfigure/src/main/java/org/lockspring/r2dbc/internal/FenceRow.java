@@ -26,6 +26,19 @@ final class FenceRow {
 	private static final String NEWEST_OF_BOTH = "SELECT token, owner, namespace FROM lock_fence "
 			+ "WHERE resource IN (:resource, :inner) ORDER BY token DESC, CASE WHEN resource = :inner THEN 1 ELSE 0 END";
 
+	/**
+	 * PostgreSQL's claim, with a {@code lock_timeout} for this statement alone. The
+	 * offsets fix the order: read the setting, lower it, claim, and restore it.
+	 */
+	private static final String LIMITED_CLAIM = """
+			WITH claimed AS ({fence_claim} RETURNING 1)
+			SELECT changed, set_config('lock_timeout', timeout, TRUE) FROM (
+				SELECT timeout, (SELECT COUNT(*) FROM claimed) AS changed
+				FROM (SELECT current_setting('lock_timeout') AS timeout OFFSET 0) AS own
+				WHERE set_config('lock_timeout', CASE WHEN timeout <> '0'
+					AND CAST(timeout AS INTERVAL) < INTERVAL '{millis} ms' THEN timeout ELSE '{millis}' END, TRUE) IS NOT NULL
+				OFFSET 0) AS limited""";
+
 	private final R2dbcSession session;
 
 	private final FenceClaim claim;
@@ -49,15 +62,18 @@ final class FenceRow {
 		if (this.session.has(SqlTrait.LOCKS_GAPS)) {
 			return explained(lockAndUpdate(occasion));
 		}
-		Mono<Void> upsert = upsert(this.parameters);
+		if (occasion == Occasion.SOLE && R2dbcSession.isPostgreSql(this.session.database().dialect())) {
+			return explained(requireChange(
+					this.session.query(LIMITED_CLAIM, this.parameters).map((rows) -> rows.get(0).number(0))));
+		}
+		Mono<Void> upsert = requireChange(this.session.update("{fence_claim}", this.parameters));
 		return explained((occasion != Occasion.FIRST && occasion != Occasion.REPEATING)
 				? this.session.limitWait(this.timeout, upsert) : upsert);
 	}
 
-	private Mono<Void> upsert(Map<String, ?> row) {
-		return this.session.update("{fence_claim}", row)
-			.filter((changed) -> changed == 0)
-			.flatMap((refused) -> requireAccepted(this.session.query(NEWEST_OF_BOTH, row))
+	private Mono<Void> requireChange(Mono<Long> upsert) {
+		return upsert.filter((changed) -> changed == 0)
+			.flatMap((refused) -> requireAccepted(this.session.query(NEWEST_OF_BOTH, this.parameters))
 				.then(Mono.error(() -> new LockUnavailableException(
 						"The row of '%s' has changed during the claim. Try again".formatted(this.claim.resource()),
 						null, true))));

@@ -39,14 +39,14 @@ public final class FencedTransaction {
 	private final CompletableFuture<Void> removed = new CompletableFuture<>();
 
 	public FencedTransaction(TransactionSynchronizationManager chain, ConnectionFactory connectionFactory,
-			FencingGuard guard, R2dbcClaims claims, Object transaction, boolean readOnly) {
+			FencingGuard guard, R2dbcClaims claims, Object transaction, boolean readOnly, TransactionPlan plan) {
 		this.chain = chain;
 		this.connectionFactory = connectionFactory;
 		this.guard = guard;
 		this.transaction = transaction;
 		this.holder = (ConnectionHolder) Objects.requireNonNull(chain.getResource(connectionFactory));
 		this.connection = new TransactionConnection(this.holder.getConnection());
-		this.claims = new TransactionClaims(claims, this.connection, readOnly,
+		this.claims = new TransactionClaims(claims, this.connection, readOnly, plan,
 				all(chain).stream()
 					.filter((outer) -> outer.guard.equals(guard) && outer.isOpen())
 					.findFirst()

@@ -11,6 +11,9 @@ enum Occasion {
 	 */
 	BEGINNING,
 
+	/** As {@link #BEGINNING}, in place of the claim before the critical section. */
+	SOLE,
+
 	/** A lock is acquired inside a transaction, which may have read data. */
 	ENTERING,
 

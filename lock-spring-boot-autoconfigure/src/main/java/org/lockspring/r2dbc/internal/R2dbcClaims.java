@@ -119,8 +119,13 @@ public final class R2dbcClaims {
 		return new FenceRow(session(connection), claim, this.claimTimeout);
 	}
 
-	public Connection watch(Connection connection) {
-		return this.databases.watch(connection);
+	public Connection watch(Connection connection, boolean sole) {
+		return this.databases.watch(connection, sole);
+	}
+
+	/** Stop waiting for some claims after the time that they have together. */
+	Mono<Void> limit(Mono<Void> statements, int claims) {
+		return R2dbcDatabases.limit(statements, this.claimTimeout.multipliedBy(claims));
 	}
 
 	R2dbcSession session(Connection connection) {
@@ -132,7 +137,7 @@ public final class R2dbcClaims {
 			.onErrorMap(Exception.class, (ex) -> translate(resource, ex));
 	}
 
-	RuntimeException translate(String resource, Exception failure) {
+	public RuntimeException translate(String resource, Exception failure) {
 		if (failure instanceof StaleFencingTokenException || failure instanceof InvalidLockDefinitionException
 				|| failure instanceof LockUnavailableException) {
 			return (RuntimeException) failure;

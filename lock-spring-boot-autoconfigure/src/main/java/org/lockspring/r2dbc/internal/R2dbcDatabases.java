@@ -17,6 +17,7 @@ import org.lockspring.internal.Memo;
 import org.lockspring.internal.Timeouts;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.reactivestreams.Publisher;
@@ -58,10 +59,15 @@ final class R2dbcDatabases {
 
 	/**
 	 * Return the connection for a new transaction, watched if its database needs that.
+	 * @param sole whether the transaction is the entire critical section of a lease
 	 */
-	Connection watch(Connection connection) {
-		return syntax(connection).filter((syntax) -> syntax.database().dialect().has(SqlTrait.SNAPSHOT_AT_FIRST_READ))
-			.isPresent() ? new WatchedConnection(connection) : connection;
+	Connection watch(Connection connection, boolean sole) {
+		SqlDialect dialect = syntax(connection).map((syntax) -> syntax.database().dialect()).orElse(null);
+		if (dialect != null && dialect.has(SqlTrait.SNAPSHOT_AT_FIRST_READ)) {
+			return WatchedConnection.around(connection);
+		}
+		return (sole && dialect != null && R2dbcSession.isPostgreSql(dialect))
+				? WatchedConnection.inPlaceOfPooled(connection) : connection;
 	}
 
 	private Optional<Syntax> syntax(Connection connection) {
@@ -105,12 +111,17 @@ final class R2dbcDatabases {
 
 	/** After a timeout, the statements still end before the connection is released. */
 	Mono<Void> withConnection(Duration timeout, Function<Connection, Mono<Void>> statements) {
-		return Mono
-			.usingWhen(Mono.defer(() -> Mono.from(this.connectionFactory.create())).map(TransactionConnection::new),
-					(connection) -> connection.run(() -> statements.apply(connection.get())),
-					(connection) -> connection.end().then(Mono.defer(() -> Mono.from(connection.get().close()))))
-			.timeout(Mono.fromFuture(() -> Timeouts.after(timeout)),
-					Mono.error(() -> new TimeoutException("No response within " + timeout.toMillis() + " ms")));
+		return limit(
+				Mono.usingWhen(
+						Mono.defer(() -> Mono.from(this.connectionFactory.create())).map(TransactionConnection::new),
+						(connection) -> connection.run(() -> statements.apply(connection.get())),
+						(connection) -> connection.end().then(Mono.defer(() -> Mono.from(connection.get().close())))),
+				timeout);
+	}
+
+	static Mono<Void> limit(Mono<Void> statements, Duration timeout) {
+		return statements.timeout(Mono.fromFuture(() -> Timeouts.after(timeout)),
+				Mono.error(() -> new TimeoutException("No response within " + timeout.toMillis() + " ms")));
 	}
 
 }

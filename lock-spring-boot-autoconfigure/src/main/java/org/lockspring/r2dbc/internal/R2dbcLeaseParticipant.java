@@ -12,13 +12,13 @@ import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.core.internal.hook.ReactiveParticipant;
 import org.lockspring.fencing.FencingGuard;
-import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.OldSnapshots;
 import org.lockspring.transaction.internal.TransactionReports;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -132,11 +132,7 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 					.block();
 			}
 			catch (StaleFencingTokenException ex) {
-				throw (ex instanceof FencingTokenRegressionException || !lease
-					.isConfirmed()) ? ex : new FencingTokenRegressionException(ex.getResource(), ex.getPresented(),
-							ex.getNewest(),
-							"the store confirms that nobody has acquired the lock since, so it has lost its counter. "
-									+ "lock.fencing.heal=true raises the counter");
+				throw TransactionFence.explain(lease, ex);
 			}
 			catch (ReactiveConflictException ex) {
 				lease.acquisition().conflicted();

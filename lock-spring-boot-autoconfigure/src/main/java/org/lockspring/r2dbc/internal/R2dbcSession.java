@@ -20,11 +20,13 @@ import io.r2dbc.spi.RowMetadata;
 import io.r2dbc.spi.Statement;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlSession;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.BuiltInDialects;
 import org.lockspring.sql.internal.ConnectionErrors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -94,7 +96,30 @@ record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFact
 
 	/** Return whether the transaction may have a snapshot by now. */
 	boolean mayHaveRead() {
-		return WatchedConnection.mayBeUsed(this.connection);
+		return !has(SqlTrait.SNAPSHOT_AT_FIRST_READ) || WatchedConnection.mayBeUsed(this.connection);
+	}
+
+	/** A dialect of the application may have other statements for a claim. */
+	static boolean isPostgreSql(SqlDialect dialect) {
+		return BuiltInDialects.include(dialect) && dialect.has(SqlTrait.ABORTS_ON_ERROR)
+				&& dialect.supports("PostgreSQL");
+	}
+
+	/**
+	 * Return whether the claims with which the transaction has just begun need no claim
+	 * before it. On MySQL and MariaDB, it may have begun with a snapshot unseen.
+	 */
+	Mono<Boolean> readsAfterClaim() {
+		return (keepsFirstClaim() && !WatchedConnection.mayBeUsed(this.connection))
+				? hasRow(SqlText.HAS_SNAPSHOT).map((snapshot) -> !snapshot) : Mono.just(false);
+	}
+
+	/**
+	 * Return whether the transaction still has its first claims, unless an error has
+	 * aborted it. The driver then refuses the commit.
+	 */
+	boolean keepsFirstClaim() {
+		return isPostgreSql(this.database.dialect()) && WatchedConnection.isUndisturbed(this.connection);
 	}
 
 	/** Return whether a query of the library could take a snapshot, or lock its row. */

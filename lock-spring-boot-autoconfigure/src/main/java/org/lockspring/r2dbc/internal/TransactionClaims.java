@@ -29,6 +29,7 @@ import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.transaction.internal.EfficiencyLeases;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -49,6 +50,8 @@ public final class TransactionClaims {
 	private final TransactionConnection connection;
 
 	private final boolean readOnly;
+
+	private final TransactionPlan plan;
 
 	private final @Nullable TransactionClaims outer;
 
@@ -81,21 +84,31 @@ public final class TransactionClaims {
 	/** The error of a claim at which the database may have rolled back everything. */
 	private volatile @Nullable R2dbcException rolledBackBy;
 
-	TransactionClaims(R2dbcClaims claims, TransactionConnection connection, boolean readOnly,
+	TransactionClaims(R2dbcClaims claims, TransactionConnection connection, boolean readOnly, TransactionPlan plan,
 			@Nullable TransactionClaims outer) {
 		this.claims = claims;
 		this.connection = connection;
 		this.readOnly = readOnly;
+		this.plan = plan;
 		this.outer = outer;
 	}
 
-	/** Claim the tokens of the leases under which the transaction begins. */
+	/**
+	 * Claim the tokens of the leases under which the transaction begins.
+	 * @return fails with a {@link java.util.concurrent.TimeoutException} if a claim is
+	 * still running
+	 */
 	public Mono<Void> begin(List<LockLease> held) {
 		held.forEach(this::reliesOn);
 		held.stream().filter((lease) -> lease.mode() == LockMode.CORRECTNESS).forEach(this::add);
-		return (this.readOnly || this.leases.isEmpty()) ? Mono.empty()
-				: this.connection.run(() -> this.connection.stayInTransaction(session())
-					.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, claimFirst(lease)))));
+		if (this.readOnly || this.leases.isEmpty()) {
+			return Mono.empty();
+		}
+		Mono<Void> begun = this.connection.run(() -> this.connection.stayInTransaction(session())
+			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, claimFirst(lease))))
+			.then(Mono.defer(() -> this.plan.learn(this::session))));
+		// A statement cannot limit its own wait for the table, or for the network
+		return this.plan.unclaimedLock().isPresent() ? this.claims.limit(begun, this.leases.size()) : begun;
 	}
 
 	/** Note a lease whose known loss prevents the commit, although it has no token. */
@@ -104,12 +117,19 @@ public final class TransactionClaims {
 	}
 
 	private Mono<Void> claimFirst(LockLease lease) {
-		return claim(lease, Occasion.BEGINNING).onErrorMap(R2dbcException.class,
-				(ex) -> switch (session().classify(ex)) {
-					case BLOCKED -> this.claims.translate(lease.name(), ex);
-					case CONFLICT -> new ReactiveConflictException(lease.name(), ex);
-					default -> ex;
-				});
+		Mono<Void> claim = this.plan.claimsFirst(lease) ? claimSole(lease) : claim(lease, Occasion.BEGINNING);
+		return claim.onErrorMap(R2dbcException.class, (ex) -> switch (session().classify(ex)) {
+			case BLOCKED -> this.claims.translate(lease.name(), ex);
+			case CONFLICT -> new ReactiveConflictException(lease.name(), ex);
+			default -> ex;
+		});
+	}
+
+	private Mono<Void> claimSole(LockLease lease) {
+		// The explanation asks the store, which must not block the event loop
+		return claim(lease, Occasion.SOLE).onErrorResume(StaleFencingTokenException.class,
+				(refusal) -> Mono.<Void>error(() -> TransactionFence.explain(ManagedLease.of(lease), refusal))
+					.subscribeOn(Schedulers.boundedElastic()));
 	}
 
 	/** Throws if the database is not supported, so only a claim may ask. */
@@ -232,7 +252,7 @@ public final class TransactionClaims {
 	}
 
 	private Mono<Void> claimHere(LockLease lease, Occasion occasion) {
-		if (occasion == Occasion.ENTERING || occasion == Occasion.RESTORING) {
+		if (occasion == Occasion.SOLE || occasion == Occasion.ENTERING || occasion == Occasion.RESTORING) {
 			this.uncommitted.add(lease.name());
 		}
 		return watched(Mono.defer(() -> row(lease).claim(occasion)))
@@ -258,6 +278,7 @@ public final class TransactionClaims {
 	/** Check right before the commit that the transaction may commit. */
 	public Mono<Void> check() {
 		return this.readOnly ? Mono.empty() : Mono.defer(this::requireWhole)
+			.doOnSuccess((whole) -> this.plan.committing(this::session))
 			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease))))
 			// The commit will fail, as it does without a lock
 			.onErrorComplete(this::isAborted)
@@ -290,6 +311,9 @@ public final class TransactionClaims {
 		}
 		// One transaction may serve several tokens of a key, in their order
 		LockLease claimed = owner(lease).rows.get(lease.name());
+		if (lease.equals(claimed) && !this.plan.repeats(lease, session())) {
+			return Mono.empty();
+		}
 		Mono<Void> claim = (claimed != null) ? claim(claimed, Occasion.REPEATING) : claim(lease, Occasion.FIRST);
 		return claim.then(Mono.defer(() -> {
 			TransactionClaims owner = owner(lease);

@@ -10,21 +10,49 @@ import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
+import org.lockspring.sql.internal.PlainSql;
 import org.reactivestreams.Publisher;
 
 /**
- * Notes whether the application has used a transaction, which the database cannot tell
- * after an explicit BEGIN. Checking a snapshot that does not exist would take one, and
- * the transaction would then overwrite what its inner transactions commit.
+ * Notes what the application does with a transaction, which the database cannot tell:
+ * <ul>
+ * <li>Whether it has used it. Checking a snapshot that does not exist would take one, and
+ * the transaction would then overwrite what its inner transactions commit.</li>
+ * <li>Whether it may have ended it, or undone a part of it.</li>
+ * </ul>
  */
 final class WatchedConnection implements Connection, Wrapped<Connection> {
 
 	private final Connection target;
 
+	/** The connection that the application gets if it unwraps this one. */
+	private final Connection wrapped;
+
 	private volatile boolean used;
 
-	WatchedConnection(Connection target) {
+	private volatile boolean disturbed;
+
+	private WatchedConnection(Connection target, Connection wrapped) {
 		this.target = target;
+		this.wrapped = wrapped;
+	}
+
+	static Connection around(Connection connection) {
+		return new WatchedConnection(connection, connection);
+	}
+
+	/**
+	 * Watch a connection only if it is a wrapper itself, and unwrap as it does. The
+	 * application then reaches the driver's own interface, as for COPY, in the same way.
+	 */
+	static Connection inPlaceOfPooled(Connection connection) {
+		return (connection instanceof Wrapped<?> pooled && pooled.unwrap() instanceof Connection wrapped)
+				? new WatchedConnection(connection, wrapped) : connection;
+	}
+
+	/** Return whether a connection is known to have had only plain queries and DML. */
+	static boolean isUndisturbed(Connection connection) {
+		return connection instanceof WatchedConnection watched && !watched.disturbed;
 	}
 
 	/** Return whether the application may have sent a statement on any connection. */
@@ -40,17 +68,26 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 	@Override
 	public Connection unwrap() {
 		this.used = true;
+		disturb();
+		return this.wrapped;
+	}
+
+	/** Note a call that may end the transaction, and return its receiver. */
+	private Connection disturb() {
+		this.disturbed = true;
 		return this.target;
 	}
 
 	@Override
 	public Statement createStatement(String sql) {
-		return unwrap().createStatement(sql);
+		this.used = true;
+		return (PlainSql.isPlain(sql) ? this.target : disturb()).createStatement(sql);
 	}
 
 	@Override
 	public Batch createBatch() {
-		return unwrap().createBatch();
+		this.used = true;
+		return disturb().createBatch();
 	}
 
 	@Override
@@ -65,12 +102,12 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 
 	@Override
 	public Publisher<Void> close() {
-		return this.target.close();
+		return disturb().close();
 	}
 
 	@Override
 	public Publisher<Void> commitTransaction() {
-		return this.target.commitTransaction();
+		return disturb().commitTransaction();
 	}
 
 	@Override
@@ -100,17 +137,17 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 
 	@Override
 	public Publisher<Void> rollbackTransaction() {
-		return this.target.rollbackTransaction();
+		return disturb().rollbackTransaction();
 	}
 
 	@Override
 	public Publisher<Void> rollbackTransactionToSavepoint(String name) {
-		return this.target.rollbackTransactionToSavepoint(name);
+		return disturb().rollbackTransactionToSavepoint(name);
 	}
 
 	@Override
 	public Publisher<Void> setAutoCommit(boolean autoCommit) {
-		return this.target.setAutoCommit(autoCommit);
+		return (autoCommit ? disturb() : this.target).setAutoCommit(autoCommit);
 	}
 
 	@Override
