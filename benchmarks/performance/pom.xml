@@ -15,6 +15,7 @@
 		<skipTests>false</skipTests>
 		<maven.install.skip>true</maven.install.skip>
 		<maven.deploy.skip>true</maven.deploy.skip>
+		<benchmarks.cases/>
 		<benchmarks.contestants/>
 		<benchmarks.rounds>3</benchmarks.rounds>
 		<benchmarks.job.jfr/>
@@ -147,9 +148,29 @@
 			<version>${jmh.version}</version>
 		</dependency>
 		<dependency>
-			<!-- Only the JPA job runs with the jars of this scope -->
+			<!-- Only the JPA job and the features run with the jars of this scope -->
 			<groupId>org.springframework.boot</groupId>
 			<artifactId>spring-boot-hibernate</artifactId>
+			<scope>provided</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.springframework.boot</groupId>
+			<artifactId>spring-boot-actuator-autoconfigure</artifactId>
+			<scope>provided</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.springframework</groupId>
+			<artifactId>spring-r2dbc</artifactId>
+			<scope>provided</scope>
+		</dependency>
+		<dependency>
+			<groupId>io.r2dbc</groupId>
+			<artifactId>r2dbc-pool</artifactId>
+			<scope>provided</scope>
+		</dependency>
+		<dependency>
+			<groupId>org.postgresql</groupId>
+			<artifactId>r2dbc-postgresql</artifactId>
 			<scope>provided</scope>
 		</dependency>
 		<dependency>
@@ -213,6 +234,7 @@
 								<classpath/>
 								<argument>-Djpa.class.path=${jpa.class.path}</argument>
 								<argument>-Dbenchmarks.only=${benchmarks.only}</argument>
+								<argument>-Dbenchmarks.cases=${benchmarks.cases}</argument>
 								<argument>-Dbenchmarks.contestants=${benchmarks.contestants}</argument>
 								<argument>-Dbenchmarks.rounds=${benchmarks.rounds}</argument>
 								<argument>-Dbenchmarks.job.jfr=${benchmarks.job.jfr}</argument>

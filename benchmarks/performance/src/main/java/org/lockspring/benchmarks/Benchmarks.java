@@ -94,6 +94,7 @@ public final class Benchmarks {
 		workloads.addAll(List.of(DatabaseLocks.values()));
 		workloads.add(new WholeJob());
 		workloads.add(new JpaJob());
+		workloads.add(new Features());
 		workloads.addAll(List.of(OldKeys.values()));
 		workloads.add(new Renewal());
 		workloads.add(new Aspect());

@@ -33,17 +33,10 @@ final class DatabaseLocksProgram {
 	 * @param args the database, its URL, the port of Redis, and the {@link JobSettings}
 	 */
 	public static void main(String[] args) {
-		try {
+		Jvm.tellSamples(() -> {
 			new DatabaseLocksProgram().run(DatabaseLocks.valueOf(args[0]), args[1], Integer.parseInt(args[2]),
 					JobSettings.of(List.of(args).subList(3, args.length)));
-		}
-		catch (Exception | Error ex) {
-			ex.printStackTrace();
-			// The threads of the applications would keep the JVM alive
-			System.exit(1);
-		}
-		Jvm.tell("");
-		Jvm.awaitInput();
+		});
 	}
 
 	private void run(DatabaseLocks database, String url, int redisPort, JobSettings settings) throws Exception {

@@ -11,14 +11,15 @@ import java.util.regex.Pattern;
  *
  * @param contestants {@code benchmarks.contestants}, an expression for their names
  * @param scenarios {@code benchmarks.job.scenarios}, found in their names
+ * @param cases {@code benchmarks.cases}, found in the titles of the {@link Features}
  * @param rounds {@code benchmarks.job.rounds}; none in a smoke run
  * @param time {@code benchmarks.job.seconds}, for one contestant, scenario and round
  * @param warmUp {@code benchmarks.job.warm-up}, in seconds for all contestants together
  * @param recording {@code benchmarks.job.jfr}, the file for a flight recording of the
  * rounds; empty for none
  */
-record JobSettings(String contestants, List<JobScenario> scenarios, int rounds, Duration time, Duration warmUp,
-		String recording) {
+record JobSettings(String contestants, List<JobScenario> scenarios, Pattern cases, int rounds, Duration time,
+		Duration warmUp, String recording) {
 
 	private static final String PREFIX = "benchmarks.";
 
@@ -39,6 +40,7 @@ record JobSettings(String contestants, List<JobScenario> scenarios, int rounds, 
 		boolean smoke = Boolean.parseBoolean(properties.getProperty("smoke"));
 		return new JobSettings(properties.getProperty("contestants", ".*"),
 				Arrays.stream(JobScenario.values()).filter((each) -> scenarios.matcher(each.name()).find()).toList(),
+				Pattern.compile(properties.getProperty("cases", "")),
 				smoke ? 0 : Integer.parseInt(properties.getProperty("job.rounds", "6")),
 				seconds(properties.getProperty("job.seconds", "0.5")),
 				seconds(properties.getProperty("job.warm-up", "75")), properties.getProperty("job.jfr", ""));

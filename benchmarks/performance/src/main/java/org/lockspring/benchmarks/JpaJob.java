@@ -36,13 +36,23 @@ final class JpaJob implements Workload {
 			session.results().skip(ID, "LOCK_TEST_SERVERS lacks this server");
 			return;
 		}
+		try (InnoDbServer server = startDatabase(session); Jvm program = startProgram(session, server)) {
+			program.awaitSamples(session.results(), ID);
+		}
+	}
+
+	/** Start a server that writes each commit to the disk. */
+	static InnoDbServer startDatabase(Session session) throws IOException {
 		if (!session.smoke()) {
 			requireDisk();
 		}
-		String[] options = Stream.concat(DatabaseLocks.DURABLE.stream(), Stream.of(CONNECTIONS)).toArray(String[]::new);
-		try (InnoDbServer server = MySqlServer.start(options); Jvm program = startProgram(session, server)) {
-			program.awaitSamples(session.results(), ID);
-		}
+		return MySqlServer
+			.start(Stream.concat(DatabaseLocks.DURABLE.stream(), Stream.of(CONNECTIONS)).toArray(String[]::new));
+	}
+
+	static int port(InnoDbServer server) {
+		String url = Objects.requireNonNull(server.freshDatabase().getUrl());
+		return URI.create(url.substring("jdbc:".length())).getPort();
 	}
 
 	/** The server's data is in the directory for temporary files. */
@@ -54,10 +64,8 @@ final class JpaJob implements Workload {
 	}
 
 	private static Jvm startProgram(Session session, InnoDbServer server) {
-		String url = Objects.requireNonNull(server.freshDatabase().getUrl());
-		int port = URI.create(url.substring("jdbc:".length())).getPort();
 		return Jvm.start(Jvm.classPathWithJpa(), WholeJobProgram.class,
-				WholeJobProgram.arguments(JpaOnMySql.class, session.redis().port(), port));
+				WholeJobProgram.arguments(JpaOnMySql.class, session.redis().port(), port(server)));
 	}
 
 }

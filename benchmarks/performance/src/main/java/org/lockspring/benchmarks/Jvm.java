@@ -65,6 +65,20 @@ final class Jvm implements AutoCloseable {
 		tell(String.join("\t", contestant, metric, unit, String.valueOf(sample)));
 	}
 
+	/** For programs: tell all samples, and wait for the end. A failure ends the JVM. */
+	static void tellSamples(Samples samples) {
+		try {
+			samples.tell();
+		}
+		catch (Exception | Error ex) {
+			ex.printStackTrace();
+			// The threads of the applications would keep the JVM alive
+			System.exit(1);
+		}
+		tell("");
+		awaitInput();
+	}
+
 	/** Wait for all samples that the program tells. */
 	void awaitSamples(Results results, String workload) {
 		for (String line = await(); !line.isEmpty(); line = await()) {
@@ -141,6 +155,13 @@ final class Jvm implements AutoCloseable {
 	@Override
 	public void close() {
 		kill();
+	}
+
+	/** The work of a program that tells samples. */
+	interface Samples {
+
+		void tell() throws Exception;
+
 	}
 
 }

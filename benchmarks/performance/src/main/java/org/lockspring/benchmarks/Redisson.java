@@ -36,6 +36,10 @@ final class Redisson implements Contestant {
 		this.locks = locks;
 	}
 
+	RedissonClient client() {
+		return this.client;
+	}
+
 	static Redisson reader(int port, Duration ttl) {
 		return new Redisson(port, ttl, false, (client, key) -> client.getReadWriteLock(key).readLock());
 	}

@@ -47,7 +47,10 @@ final class Report {
 		for (Workload workload : workloads) {
 			List<Measurement> measured = of(workload);
 			if (!measured.isEmpty()) {
-				text.append("\n### ").append(workload.title()).append("\n\n").append(table(measured));
+				text.append("\n### ")
+					.append(workload.title())
+					.append("\n\n")
+					.append(table(workload.labels(), measured));
 			}
 			String reason = this.results.skipped().get(workload.id());
 			if (reason != null) {
@@ -72,7 +75,7 @@ final class Report {
 	/**
 	 * Contestants below each other, metrics beside each other: median, and all there was.
 	 */
-	private static String table(List<Measurement> measured) {
+	private static String table(List<String> labels, List<Measurement> measured) {
 		Set<String> metrics = new LinkedHashSet<>();
 		Map<String, Map<String, String>> rows = new LinkedHashMap<>();
 		for (Measurement measurement : measured) {
@@ -81,8 +84,9 @@ final class Report {
 			rows.computeIfAbsent(measurement.contestant(), (name) -> new LinkedHashMap<>())
 				.put(metric, measurement.text());
 		}
-		StringBuilder text = new StringBuilder("| | " + String.join(" | ", metrics) + " |\n");
-		text.append("| --- |").append(" ---: |".repeat(metrics.size())).append('\n');
+		StringBuilder text = new StringBuilder(
+				"| " + String.join(" | ", labels) + " | " + String.join(" | ", metrics) + " |\n");
+		text.append("|").append(" --- |".repeat(labels.size())).append(" ---: |".repeat(metrics.size())).append('\n');
 		rows.forEach((contestant, cells) -> {
 			List<String> row = new ArrayList<>(List.of(contestant));
 			metrics.forEach((metric) -> row.add(cells.getOrDefault(metric, "")));

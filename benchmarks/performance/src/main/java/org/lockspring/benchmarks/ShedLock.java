@@ -8,6 +8,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.provider.redis.spring.RedisLockProvider;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /**
@@ -24,8 +25,12 @@ final class ShedLock implements Contestant {
 
 	ShedLock(int port, Duration ttl) {
 		this.connections = RedisClients.lettuce(port);
-		this.provider = new RedisLockProvider.Builder(this.connections).environment("app").safeUpdate(true).build();
+		this.provider = provider(this.connections);
 		this.ttl = ttl;
+	}
+
+	static LockProvider provider(RedisConnectionFactory connections) {
+		return new RedisLockProvider.Builder(connections).environment("app").safeUpdate(true).build();
 	}
 
 	@Override

@@ -65,7 +65,7 @@ final class Submissions implements Workload {
 			.run("--server.address=127.0.0.1", "--server.port=0")) {
 			String server = "http://127.0.0.1:" + application.getEnvironment().getProperty("local.server.port");
 			for (int lines : List.of(1, 500, 100_000)) {
-				String body = "{\"product\": \"tea\", \"count\": 2},".repeat(lines - 1) + "{\"count\": 1}";
+				String body = lines(lines);
 				for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
 					double plain = millis(server + "/plain", body);
 					double guarded = millis(server + "/guarded", body);
@@ -89,11 +89,18 @@ final class Submissions implements Workload {
 	}
 
 	private int status(String uri, String lines, long id) {
-		HttpRequest request = HttpRequest.newBuilder(URI.create(uri))
-			.headers("Content-Type", "application/json", "Authorization", "Bearer ann")
+		HttpRequest request = order(HttpRequest.newBuilder(URI.create(uri)), lines, id);
+		return this.client.sendAsync(request, BodyHandlers.discarding()).thenApply(HttpResponse::statusCode).join();
+	}
+
+	static String lines(int count) {
+		return "{\"product\": \"tea\", \"count\": 2},".repeat(count - 1) + "{\"count\": 1}";
+	}
+
+	static HttpRequest order(HttpRequest.Builder request, String lines, long id) {
+		return request.headers("Content-Type", "application/json", "Authorization", "Bearer ann")
 			.POST(BodyPublishers.ofString("{\"id\": " + id + ", \"lines\": [" + lines + "]}"))
 			.build();
-		return this.client.sendAsync(request, BodyHandlers.discarding()).thenApply(HttpResponse::statusCode).join();
 	}
 
 	record Line(String product, int count) {

@@ -51,18 +51,11 @@ final class WholeJobProgram {
 	 * {@link JobSettings}
 	 */
 	public static void main(String[] args) {
-		try {
+		Jvm.tellSamples(() -> {
 			JobStack stack = Class.forName(args[0]).asSubclass(JobStack.class).getDeclaredConstructor().newInstance();
 			new WholeJobProgram(stack, JobSettings.of(List.of(args).subList(3, args.length)))
 				.run(Integer.parseInt(args[1]), Integer.parseInt(args[2]));
-		}
-		catch (Exception | Error ex) {
-			ex.printStackTrace();
-			// The threads of the applications would keep the JVM alive
-			System.exit(1);
-		}
-		Jvm.tell("");
-		Jvm.awaitInput();
+		});
 	}
 
 	private void run(int redisPort, int databasePort) throws Exception {

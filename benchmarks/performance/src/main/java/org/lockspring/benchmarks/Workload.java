@@ -1,5 +1,7 @@
 package org.lockspring.benchmarks;
 
+import java.util.List;
+
 /**
  * One kind of use that is measured.
  */
@@ -20,6 +22,14 @@ interface Workload {
 	 */
 	default String charted() {
 		return "";
+	}
+
+	/**
+	 * Return the headings of the columns that name a contestant. If there are several,
+	 * its name consists of their cells.
+	 */
+	default List<String> labels() {
+		return List.of("");
 	}
 
 	void run(Session session) throws Exception;
