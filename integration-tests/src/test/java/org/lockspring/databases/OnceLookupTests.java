@@ -9,6 +9,7 @@ import javax.sql.DataSource;
 
 import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
+import org.hibernate.Session;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +27,7 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -84,6 +86,22 @@ class OnceLookupTests {
 					}
 
 				});
+				tenant.methods().once(newKey(), Methods.NOTHING);
+				assertRuns(tenant, key);
+			}
+		}
+
+		@Test
+		void initializerOfEntityManagersCanChooseTheSchema() {
+			this.observer.execute("CREATE SCHEMA south; CREATE TABLE south.lock_run (LIKE lock_run INCLUDING ALL)");
+			String key = done();
+			HikariDataSource pool = Instance.pool(this.database, 4);
+			pool.setSchema("public");
+			try (Instance tenant = new Instance(pool, "memory", JpaUsers.PROPERTY, "lock.intended.shared-once-key=*")) {
+				this.observer.execute("CREATE TABLE south.lock_fence (LIKE lock_fence INCLUDING ALL)");
+				tenant.get(JpaTransactionManager.class)
+					.setEntityManagerInitializer(
+							(entities) -> entities.unwrap(Session.class).doWork((held) -> held.setSchema("south")));
 				tenant.methods().once(newKey(), Methods.NOTHING);
 				assertRuns(tenant, key);
 			}

@@ -1,11 +1,9 @@
 package org.lockspring.jdbc.internal.transaction;
 
 import java.sql.Connection;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
 
 import javax.sql.DataSource;
 
@@ -20,10 +18,6 @@ import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.once.internal.RunDatabase;
 import org.lockspring.sql.SqlTrait;
 
-import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.BeanWrapper;
-import org.springframework.beans.PropertyAccessorFactory;
-import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -33,13 +27,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class RunLookups {
 
 	private static final Log logger = LogFactory.getLog(RunLookups.class);
-
-	/** The properties of JPA's manager whose code runs when a transaction begins. */
-	private static final List<String> JPA_HOOKS = List.of("jpaDialect",
-			"resourceFactory.sessionFactoryOptions.interceptor");
-
-	private static final Pattern FRAMEWORKS = Pattern
-		.compile("org[.](springframework|hibernate|lockspring[.]\\w+[.]internal)[.]");
 
 	private final DataSource dataSource;
 
@@ -68,31 +55,13 @@ final class RunLookups {
 		// Not inside the map's lock, because it may create beans
 		if (!this.methods.containsKey(call)) {
 			this.methods.put(call, isTested(session) && !this.database.mayRoute(call.method(), call.type())
-					&& beginsWithoutApplication(call));
+					&& !TransactionHooks.mayExist(this.transactions.manager(call)));
 		}
 	}
 
 	private static boolean isTested(JdbcSession session) {
 		return session.isInnoDb() || (session.hasBuiltInDialect() && !session.dialect().has(SqlTrait.UNTESTED)
 				&& !session.dialect().has(SqlTrait.LOCKS_GAPS));
-	}
-
-	/** Code of the application could choose another schema for the transaction. */
-	private boolean beginsWithoutApplication(Call call) {
-		if (!(this.transactions.manager(call) instanceof AbstractPlatformTransactionManager manager)) {
-			return false;
-		}
-		BeanWrapper properties = PropertyAccessorFactory.forBeanPropertyAccess(manager);
-		return isFramework(manager)
-				&& manager.getTransactionExecutionListeners().stream().allMatch(RunLookups::isFramework)
-				&& JPA_HOOKS.stream()
-					.filter(properties::isReadableProperty)
-					.allMatch((hook) -> isFramework(properties.getPropertyValue(hook)));
-	}
-
-	private static boolean isFramework(@Nullable Object hook) {
-		return hook == null
-				|| (!AopUtils.isAopProxy(hook) && FRAMEWORKS.matcher(hook.getClass().getName()).lookingAt());
 	}
 
 	/**
