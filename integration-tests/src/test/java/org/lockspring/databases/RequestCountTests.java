@@ -116,6 +116,7 @@ class RequestCountTests {
 				separate,      memory,      1,    0,     4,   9,   8
 				once,          memory,      1,    0,     7,   9,   9
 				correct,       jdbc,        1,    0,     6,   9,   8
+				correct,       jdbc,        20,   0,     6,   11,  27
 				correct,       transaction, 1,    0,     4,   7,   7
 				correct,       transaction, 5,    1,     13,  23,  23
 				""")

@@ -17,4 +17,9 @@ class MariaDbBulkTests extends GroupStatementContract {
 		return 1;
 	}
 
+	@Override
+	boolean releasesTogether() {
+		return false;
+	}
+
 }

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletionStage;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.backend.LockEntry;
+import org.lockspring.backend.LockEntry.Ownership;
 
 /**
  * A {@link LockBackend} that serves many locks in fewer round trips than one for each.
@@ -27,6 +29,22 @@ public interface BulkRequests {
 	 * @return those of the names that have a live entry
 	 */
 	CompletionStage<Set<String>> held(List<String> names);
+
+	/**
+	 * Release several locks, each as by {@link LockEntry#release}.
+	 * @param entries entries for which {@link #releasesTogether} holds
+	 * @return an answer for each entry, in the same order
+	 */
+	default List<CompletionStage<Ownership>> releaseAll(List<LockEntry> entries) {
+		return entries.stream().map(LockEntry::release).toList();
+	}
+
+	/**
+	 * Return whether {@link #releaseAll} saves round trips for an entry. Never blocks.
+	 */
+	default boolean releasesTogether(LockEntry entry) {
+		return false;
+	}
 
 	/** Return whether {@link #acquireAll} saves round trips for a lock. Never blocks. */
 	default boolean acquiresTogether(String name) {

@@ -17,6 +17,7 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.SenderLockException;
 import org.lockspring.core.LockCallback;
 import org.lockspring.core.internal.lease.HeldLease;
+import org.lockspring.core.internal.queue.ReleaseGroup;
 import org.lockspring.fencing.StaleFencingTokenException;
 
 /**
@@ -173,16 +174,7 @@ public final class LockedSection {
 
 	private void leaveLeases(@Nullable Throwable failure, boolean completed) {
 		Throwable outcome = this.received.isEmpty() ? failure : answerSender(failure);
-		// All releases are sent before the first is awaited
-		CompletableFuture<?>[] releases = new CompletableFuture<?>[this.leases.size()];
-		for (int i = this.leases.size() - 1; i >= 0; i--) {
-			HeldLease held = this.leases.get(i);
-			if (failure != null) {
-				held.failed(failure);
-			}
-			held.ended(completed);
-			releases[i] = held.leaveSection(i == 0);
-		}
+		CompletableFuture<?>[] releases = sendReleases(failure, completed);
 		for (int i = this.leases.size() - 1; i >= 0; i--) {
 			HeldLease held = this.leases.get(i);
 			releases[i].join();
@@ -198,6 +190,28 @@ public final class LockedSection {
 		if (outcome instanceof RuntimeException replaced && !replaced.equals(failure)) {
 			throw replaced;
 		}
+	}
+
+	/** All releases are sent before the first is awaited. */
+	private CompletableFuture<?>[] sendReleases(@Nullable Throwable failure, boolean completed) {
+		CompletableFuture<?>[] releases = new CompletableFuture<?>[this.leases.size()];
+		ReleaseGroup group = (releases.length > 1) ? new ReleaseGroup() : null;
+		try {
+			for (int i = releases.length - 1; i >= 0; i--) {
+				HeldLease held = this.leases.get(i);
+				if (failure != null) {
+					held.failed(failure);
+				}
+				held.ended(completed);
+				releases[i] = held.leaveSection(i == 0, group);
+			}
+		}
+		finally {
+			if (group != null) {
+				group.send();
+			}
+		}
+		return releases;
 	}
 
 	/**

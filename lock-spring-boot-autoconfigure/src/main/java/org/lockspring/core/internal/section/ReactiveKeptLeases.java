@@ -152,7 +152,7 @@ final class ReactiveKeptLeases {
 
 	void release(HeldLease lease) {
 		if (remove(lease)) {
-			lease.leaveSection(true).join();
+			lease.leaveSection(true, null).join();
 		}
 	}
 

@@ -69,6 +69,13 @@ final class ReleaseBatches {
 		}
 	}
 
+	/** As {@link #release}, for the entries of one caller, which no other joins. */
+	boolean releaseAll(List<Written> entries) {
+		Batch batch = new Batch();
+		batch.entries.addAll(entries);
+		return this.accepted && send(batch);
+	}
+
 	private synchronized Batch join(Written entry, Batch own) {
 		Batch batch = (this.open != null && this.open.entries.size() < MAX_SIZE) ? this.open : own;
 		batch.entries.add(entry);
