@@ -26,6 +26,7 @@ import org.lockspring.core.LockShutdown;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.internal.hook.SubmissionRequests;
 import org.lockspring.leader.LeaderElection;
+import org.lockspring.leader.LeadershipGrantedEvent;
 import org.lockspring.leader.LeadershipRevokedEvent;
 import org.lockspring.testing.UsesServer;
 
@@ -172,15 +173,21 @@ class LostLockCommitTests {
 	@Test
 	void formerLeaderCommitsOnlyInTheListenerThatLearnsOfTheEnd() {
 		run((shop) -> {
+			CompletableFuture<Void> granted = new CompletableFuture<>();
 			CompletableFuture<Void> revoked = new CompletableFuture<>();
 			LeaderElection election = new LeaderElection(REQUEST, shop.locks, (event) -> {
-				if (event instanceof LeadershipRevokedEvent && !revoked.isDone()) {
+				if (event instanceof LeadershipGrantedEvent) {
+					granted.complete(null);
+				}
+				else if (event instanceof LeadershipRevokedEvent && !revoked.isDone()) {
 					shop.deposit(1, NOTHING);
 					revoked.complete(null);
 				}
 			});
 			election.start();
 			try {
+				// A leadership that ends before it is announced has neither event
+				assertThat(granted).succeedsWithin(Duration.ofMinutes(1));
 				List<Throwable> ofTasks = new CopyOnWriteArrayList<>();
 				assertLost(() -> election.execute((lease) -> {
 					shop.lose();
