@@ -8,6 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
+import com.zaxxer.hikari.pool.ProxyDatabaseMetaData;
+import com.zaxxer.hikari.pool.ProxyResultSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Nested;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.jdbc.internal.ConnectionWrapper;
 import org.lockspring.jdbc.internal.FencedConnection;
 import org.lockspring.testing.UsesServer;
 
@@ -123,6 +126,16 @@ class UndoneClaimTests {
 				}));
 			assertThat(overtaken).isTrue();
 			assertThat(this.instance.balance(1)).isZero();
+		}
+
+		@Test
+		void codeWithoutALockGetsThePoolsMetadataAndResults() throws SQLException {
+			try (Connection connection = this.instance.jdbc().getDataSource().getConnection();
+					Statement statement = connection.createStatement()) {
+				assertThat(connection.isWrapperFor(ConnectionWrapper.class)).isTrue();
+				assertThat(statement.executeQuery("SELECT 1")).isInstanceOf(ProxyResultSet.class);
+				assertThat(connection.getMetaData()).isInstanceOf(ProxyDatabaseMetaData.class);
+			}
 		}
 
 		private boolean claimAsANewerHolder(String key) {

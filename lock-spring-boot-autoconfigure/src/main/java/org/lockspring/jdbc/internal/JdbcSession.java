@@ -134,7 +134,8 @@ public final class JdbcSession implements TransactionSession {
 	}
 
 	private static String url(Connection connection) throws SQLException {
-		return String.valueOf(connection.getMetaData().getURL());
+		// A wrapper would take the metadata for a way of the application to the driver
+		return String.valueOf(ConnectionWrapper.beneath(connection).getMetaData().getURL());
 	}
 
 	/** Called before a lock relies on the server, since a router can have several. */

@@ -36,8 +36,8 @@ final class ObservedResult implements InvocationHandler {
 		if (result == null || (type != ResultSet.class && type != DatabaseMetaData.class)) {
 			return result;
 		}
-		// Reading rows through a proxy takes time, which only a mark repays
-		if (type == ResultSet.class && !history.isMarked()) {
+		// A proxy takes time and hides the driver's class, which only a mark repays
+		if (!history.isMarked()) {
 			history.bypass();
 			return result;
 		}

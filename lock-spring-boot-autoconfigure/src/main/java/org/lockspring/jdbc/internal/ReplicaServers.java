@@ -31,7 +31,9 @@ final class ReplicaServers {
 	}
 
 	boolean isReplica(Connection connection, boolean readOnly) throws SQLException {
-		DatabaseMetaData database = connection.getMetaData();
+		// A wrapper would take these calls for the application's
+		Connection target = ConnectionWrapper.beneath(connection);
+		DatabaseMetaData database = target.getMetaData();
 		Route route = new Route(String.valueOf(database.getURL()), readOnly);
 		Long asked = this.primaries.get(route);
 		if (asked != null && System.nanoTime() - asked < VALIDITY) {
@@ -42,9 +44,7 @@ final class ReplicaServers {
 			.dialect()
 			.text(SqlText.IS_REPLICA);
 		if (!query.isEmpty()) {
-			// A wrapper would check this query too
-			try (Statement statement = ConnectionWrapper.beneath(connection).createStatement();
-					ResultSet result = statement.executeQuery(query)) {
+			try (Statement statement = target.createStatement(); ResultSet result = statement.executeQuery(query)) {
 				if (result.next()) {
 					return true;
 				}
