@@ -14,6 +14,7 @@ import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.BuiltInDialects;
 import org.lockspring.sql.internal.FenceClaim;
 import reactor.core.publisher.Mono;
 
@@ -62,7 +63,7 @@ final class FenceRow {
 		if (this.session.has(SqlTrait.LOCKS_GAPS)) {
 			return explained(lockAndUpdate(occasion));
 		}
-		if (occasion == Occasion.SOLE && R2dbcSession.isPostgreSql(this.session.database().dialect())) {
+		if (occasion == Occasion.SOLE && BuiltInDialects.isPostgreSql(this.session.database().dialect())) {
 			return explained(requireChange(
 					this.session.query(LIMITED_CLAIM, this.parameters).map((rows) -> rows.get(0).number(0))));
 		}

@@ -20,6 +20,7 @@ import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.BuiltInDialects;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
@@ -66,7 +67,7 @@ final class R2dbcDatabases {
 		if (dialect != null && dialect.has(SqlTrait.SNAPSHOT_AT_FIRST_READ)) {
 			return WatchedConnection.around(connection);
 		}
-		return (sole && dialect != null && R2dbcSession.isPostgreSql(dialect))
+		return (sole && dialect != null && BuiltInDialects.isPostgreSql(dialect))
 				? WatchedConnection.inPlaceOfPooled(connection) : connection;
 	}
 

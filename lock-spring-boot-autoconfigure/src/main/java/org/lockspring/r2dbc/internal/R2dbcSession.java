@@ -20,7 +20,6 @@ import io.r2dbc.spi.RowMetadata;
 import io.r2dbc.spi.Statement;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.SqlDatabase;
-import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlSession;
@@ -99,12 +98,6 @@ record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFact
 		return !has(SqlTrait.SNAPSHOT_AT_FIRST_READ) || WatchedConnection.mayBeUsed(this.connection);
 	}
 
-	/** A dialect of the application may have other statements for a claim. */
-	static boolean isPostgreSql(SqlDialect dialect) {
-		return BuiltInDialects.include(dialect) && dialect.has(SqlTrait.ABORTS_ON_ERROR)
-				&& dialect.supports("PostgreSQL");
-	}
-
 	/**
 	 * Return whether the claims with which the transaction has just begun need no claim
 	 * before it. On MySQL and MariaDB, it may have begun with a snapshot unseen.
@@ -119,7 +112,8 @@ record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFact
 	 * aborted it. The driver then refuses the commit.
 	 */
 	boolean keepsFirstClaim() {
-		return isPostgreSql(this.database.dialect()) && WatchedConnection.isUndisturbed(this.connection);
+		return BuiltInDialects.isPostgreSql(this.database.dialect())
+				&& WatchedConnection.isUndisturbed(this.connection);
 	}
 
 	/** Return whether a query of the library could take a snapshot, or lock its row. */

@@ -10,8 +10,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
-import org.lockspring.sql.SqlDialect;
-import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.BuiltInDialects;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.TransactionCallbacks;
 import org.lockspring.transaction.internal.TransactionState;
@@ -65,8 +64,7 @@ public final class Witnesses {
 	}
 
 	private WitnessSource source(JdbcSession session, TransactionCallbacks callbacks) {
-		SqlDialect dialect = session.dialect();
-		if (session.hasBuiltInDialect() && dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
+		if (BuiltInDialects.isPostgreSql(session.dialect())) {
 			return this.postgreSql.begin(session);
 		}
 		return session.isInnoDb() ? this.innoDb.begin(session, callbacks) : WitnessSource.NONE;

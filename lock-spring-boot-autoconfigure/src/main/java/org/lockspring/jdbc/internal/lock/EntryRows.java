@@ -15,7 +15,7 @@ import org.lockspring.jdbc.internal.lock.EntryRow.Answer;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.SqlText;
-import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.BuiltInDialects;
 
 /**
  * The statements for the rows of several locks in {@code lock_entry}.
@@ -67,7 +67,7 @@ final class EntryRows {
 	}
 
 	private boolean isPostgreSql() {
-		return this.session.hasBuiltInDialect() && this.session.dialect().has(SqlTrait.ABORTS_ON_ERROR);
+		return BuiltInDialects.isPostgreSql(this.session.dialect());
 	}
 
 	private boolean has(SqlText text) {
