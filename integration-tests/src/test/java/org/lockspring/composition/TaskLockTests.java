@@ -31,6 +31,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.awaitility.Awaitility.await;
 
 /** An {@code @Async} deposit with its own lock, which its submitter has passed to it. */
 @Tag("extended")
@@ -115,6 +116,8 @@ class TaskLockTests {
 				.isInstanceOf(InvalidLockDefinitionException.class)
 				.withMessageContainingAll(REPORT, "remove the task's own lock", "waitTime = \"5m\"");
 			assertThat(wallets.balance()).isEqualTo(100);
+			// The task's future completes before its thread has left the lock
+			await().until(() -> !locks.isLocked(Wallets.KEY));
 
 			Runnable unlocked = () -> context.getBean(TransactionTemplate.class)
 				.executeWithoutResult((status) -> wallets.add(10));
