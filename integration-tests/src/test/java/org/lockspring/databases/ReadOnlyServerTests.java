@@ -49,7 +49,7 @@ class ReadOnlyServerTests {
 		@Test
 		void callFailsAsWithoutTakeovers(CapturedOutput output) {
 			// The setting does not apply to an administrator
-			this.observer.execute("CREATE USER demoted");
+			this.observer.execute("CREATE USER IF NOT EXISTS demoted");
 			this.observer.execute("GRANT ALL ON * TO demoted");
 			Throwable plain = failure(false);
 			Throwable terminating = failure(true);
