@@ -134,7 +134,7 @@ public final class JdbcSession implements TransactionSession {
 	}
 
 	private static String url(Connection connection) throws SQLException {
-		// A wrapper would take the metadata for a way of the application to the driver
+		// A wrapper would take this call for the application's, and repeat the claim
 		return String.valueOf(ConnectionWrapper.beneath(connection).getMetaData().getURL());
 	}
 
