@@ -127,11 +127,11 @@ public @interface DistributedLock {
 
 	/**
 	 * How long to keep the lock, from its acquisition, even if the method ends earlier.
-	 * At most the ttl. It prevents a second run of a short job on a machine with a
-	 * different clock. The attempts of one {@code @Retryable} call share the lock, so
-	 * that it does not block the retry. A method with a cron schedule needs
-	 * {@link #once}, or a value above its wait time. An explicit {@code 0s} accepts
-	 * repeated runs.
+	 * At most an explicit {@link #ttl}; it raises the default one. It prevents a second
+	 * run of a short job on a machine with a different clock. The attempts of one
+	 * {@code @Retryable} call share the lock, so that it does not block the retry. A
+	 * method with a cron schedule needs {@link #once}, or a value above its wait time. An
+	 * explicit {@code 0s} accepts repeated runs.
 	 * @return a duration, by default zero
 	 */
 	String minHold() default "";

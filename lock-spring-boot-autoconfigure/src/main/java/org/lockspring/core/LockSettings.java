@@ -139,16 +139,16 @@ public record LockSettings(String namespace, Duration ttl, Duration waitTime, Du
 	}
 
 	/**
-	 * Complete a request with the default durations.
+	 * Complete a request with the default durations. A minHold above the default ttl
+	 * becomes its ttl.
 	 * @param request a request
 	 * @return the request, with a ttl and a wait time, and with the limit for its renewal
 	 * if these settings have one
-	 * @throws IllegalArgumentException if its minHold is longer than the default ttl
 	 */
 	public LockRequest complete(LockRequest request) {
 		LockRequest complete = request;
 		if (complete.ttl() == null) {
-			complete = complete.withTtl(this.ttl);
+			complete = complete.withTtl((request.minHold().compareTo(this.ttl) > 0) ? request.minHold() : this.ttl);
 		}
 		if (complete.waitTime() == null) {
 			complete = complete.withWaitTime(this.waitTime);

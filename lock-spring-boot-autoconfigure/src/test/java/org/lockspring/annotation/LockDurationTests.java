@@ -61,12 +61,17 @@ class LockDurationTests {
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "abc", "-1s", "24h1ms", "${jobs.unknown}" })
+	@ValueSource(strings = { "abc", "-1s", "365d1ms", "${jobs.unknown}" })
 	void unusableWaitTimeAndMinHoldAreRefused(String text) {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> parse("", text, ""))
 			.satisfies((ex) -> assertThat(ex.getSubject()).isEqualTo("LockDurationTests.Job#run(String) waitTime"));
 		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> parse("", "", text))
 			.satisfies((ex) -> assertThat(ex.getSubject()).isEqualTo("LockDurationTests.Job#run(String) minHold"));
+	}
+
+	@Test
+	void waitTimeIsAtMostADay() {
+		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> parse("", "24h1ms", ""));
 	}
 
 	@Test
@@ -87,10 +92,6 @@ class LockDurationTests {
 		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> parse("5m", "", "10m"))
 			.withMessageContaining("PT10M")
 			.withMessageContaining("PT5M");
-		assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> parse("", "", "301s"))
-			.withMessageContaining("PT5M1S")
-			.withMessageContaining("PT5M")
-			.withMessageContaining("lock.ttl");
 		assertThat(parse("", "", "5m").request().minHold()).isEqualTo(Duration.ofMinutes(5));
 	}
 
@@ -128,13 +129,11 @@ class LockDurationTests {
 	}
 
 	@Test
-	void minHoldLongerThanTheDefaultTtlStopsTheApplication() {
+	void minHoldRaisesTheDefaultTtl() throws Exception {
+		assertThat(parse("", "", "301s").request().ttl()).isEqualTo(Duration.ofSeconds(301));
+		assertThat(parse("", "", "1s").request().ttl()).isEqualTo(Duration.ofMinutes(5));
 		Locks.application(LongHold.class)
 			.withPropertyValues("lock.ttl=30s")
-			.run((context) -> assertThat(Locks.refusal(context)).hasMessageContaining("PT1M")
-				.hasMessageContaining("PT30S"));
-		Locks.application(LongHold.class)
-			.withPropertyValues("lock.ttl=60s")
 			.run((context) -> assertThat(context).hasNotFailed());
 	}
 

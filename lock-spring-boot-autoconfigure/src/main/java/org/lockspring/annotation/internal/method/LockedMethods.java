@@ -117,10 +117,10 @@ public final class LockedMethods {
 				"0s to 24h");
 		request = withPermits(request, subject, annotation.permits());
 		request = withShared(request, subject, annotation);
+		request = this.attributes.with(request, request::withMinHold, subject + " minHold", annotation.minHold(),
+				(request.ttl() != null) ? "a longer ttl or none, or a minHold from 0s to the ttl" : "0s to 365d");
 		LockSettings settings = this.beanFactory.getBeanProvider(LockSettings.class).getIfAvailable();
 		request = (settings != null) ? settings.complete(request) : request;
-		request = this.attributes.with(request, request::withMinHold, subject + " minHold", annotation.minHold(),
-				"0s to the ttl (the property lock.ttl by default)");
 		return new PlannedLock(expression, request, annotation.onBusy(),
 				LockAttributes.leader(declaration.getMetaSource()),
 				PlannedOnce.of(this.attributes.resolve(subject + " once", annotation.once()), annotation, expression,
