@@ -122,24 +122,29 @@ public record ReactiveLocking(ReactiveLockTemplate template, Supplier<ReactiveSe
 			return Flux.from(work.get());
 		}
 		return method.hasMinHold() ? ReactiveRetriedCall.attempt(method.method(), PlannedLock.requests(locks),
-				(lease) -> work.get(), (attempt) -> lock(locks, attempt)) : lock(locks, (lease) -> work.get());
+				(lease) -> work.get(), (attempt) -> lock(method, locks, attempt))
+				: lock(method, locks, (lease) -> work.get());
 	}
 
-	private Flux<Object> lock(List<PlannedLock> locks, Function<LockLease, Publisher<Object>> work) {
+	private Flux<Object> lock(LockedMethod method, List<PlannedLock> locks,
+			Function<LockLease, Publisher<Object>> work) {
 		AtomicBoolean begun = new AtomicBoolean();
 		Function<LockLease, Publisher<Object>> chain = (lease) -> {
 			begun.set(true);
 			return work.apply(lease);
 		};
+		Function<LockNotAcquiredException, Throwable> advised = (busy) -> begun.get() ? busy
+				: ScheduledRefusals.advise(method, busy);
 		if (locks.size() == 1) {
 			// A subclass or a stub of the template may know only these methods
 			LockRequest request = locks.get(0).request();
 			return (locks.get(0).onBusy() == OnBusy.SKIP) ? this.template.tryExecuteMany(request, chain)
-					: this.template.executeMany(request, chain);
+					: this.template.executeMany(request, chain).onErrorMap(LockNotAcquiredException.class, advised);
 		}
 		return this.template.executeAll(PlannedLock.requests(locks), chain)
 			.onErrorComplete((ex) -> ex instanceof LockNotAcquiredException busy && !begun.get()
-					&& PlannedLock.skips(locks, busy));
+					&& PlannedLock.skips(locks, busy))
+			.onErrorMap(LockNotAcquiredException.class, advised);
 	}
 
 }

@@ -15,9 +15,9 @@ import org.lockspring.core.internal.hook.SubmissionRequests;
 import org.lockspring.internal.ManagedLease;
 
 /** Advises the caller of a busy lock. */
-final class BusyAdvice {
+public final class BusyAdvice {
 
-	static final String WAIT = ". To wait for it, set waitTime = \"5s\" in the annotation, or use LockRequest.withWaitTime";
+	public static final String WAIT = ". To wait for it, set waitTime = \"5s\" in the annotation, or use LockRequest.withWaitTime";
 
 	private static final int MAX_NAMED = 5;
 
