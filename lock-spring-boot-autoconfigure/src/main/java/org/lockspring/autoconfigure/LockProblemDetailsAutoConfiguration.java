@@ -1,12 +1,18 @@
 package org.lockspring.autoconfigure;
 
 import java.util.List;
+import java.util.stream.Stream;
+
+import javax.sql.DataSource;
 
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
+import org.lockspring.jdbc.internal.FencedBean;
 import org.lockspring.web.internal.BusyResponseResolver;
 import org.lockspring.web.internal.LockExceptionResolver;
 import org.lockspring.web.internal.ReactiveBusyResponses;
 import org.lockspring.web.internal.ReactiveLockExceptionHandler;
+import org.lockspring.web.internal.RequestCommitsInterceptor;
+import org.lockspring.web.internal.ResponseRules;
 import reactor.core.publisher.Mono;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -27,10 +33,10 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExcep
 
 /**
  * {@link org.springframework.boot.autoconfigure.EnableAutoConfiguration
- * Auto-configuration} for the problem details of requests that a lock has refused. They
- * apply if the application has a {@code ResponseEntityExceptionHandler}: its own, or the
- * one that Spring Boot's {@code problemdetails.enabled} properties add. A busy lock with
- * a message for the end user needs neither.
+ * Auto-configuration} for the responses to requests that a lock has refused. They are
+ * problem details if the application has a {@code ResponseEntityExceptionHandler}: its
+ * own, or the one that Spring Boot's {@code problemdetails.enabled} properties add. A
+ * busy lock with a message for the end user needs neither.
  *
  * @since 0.1.0
  */
@@ -41,12 +47,31 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 
 	static final String REACTIVE_ADVICE = "org.springframework.web.reactive.result.method.annotation.ResponseEntityExceptionHandler";
 
+	/** The clients of databases whose commits the library cannot follow for a request. */
+	private static final List<String> UNSEEN_DATABASES = List.of("io.r2dbc.spi.ConnectionFactory",
+			"org.springframework.data.mongodb.MongoDatabaseFactory",
+			"org.springframework.data.mongodb.ReactiveMongoDatabaseFactory");
+
 	/**
-	 * This cannot be a condition. We have to precede Spring Boot's error handler for
-	 * WebFlux, which is registered before its advice.
+	 * The advice cannot be a condition. We have to precede Spring Boot's error handler
+	 * for WebFlux, which is registered before its advice.
 	 */
-	private static boolean hasBean(ConfigurableListableBeanFactory beanFactory, Class<?> type) {
-		return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beanFactory, type, true, false).length > 0;
+	private static ResponseRules rules(ConfigurableListableBeanFactory beans, Class<?> advice) {
+		return new ResponseRules(names(beans, advice).findAny().isPresent(),
+				() -> databases(beans).findAny().isPresent(),
+				() -> databases(beans).anyMatch((name) -> !(beans.getSingleton(name) instanceof FencedBean)));
+	}
+
+	private static Stream<String> databases(ConfigurableListableBeanFactory beans) {
+		ClassLoader loader = beans.getBeanClassLoader();
+		return Stream.concat(names(beans, DataSource.class),
+				UNSEEN_DATABASES.stream()
+					.filter((type) -> ClassUtils.isPresent(type, loader))
+					.flatMap((type) -> names(beans, ClassUtils.resolveClassName(type, loader))));
+	}
+
+	private static Stream<String> names(ConfigurableListableBeanFactory beans, Class<?> type) {
+		return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, false));
 	}
 
 	@Configuration(proxyBeanMethods = false)
@@ -59,7 +84,12 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 		LockExceptionResolver distributedLockExceptionResolver(ConfigurableListableBeanFactory beanFactory,
 				ObjectProvider<HandlerExceptionResolver> resolvers) {
 			return new LockExceptionResolver(resolvers::orderedStream,
-					hasBean(beanFactory, ResponseEntityExceptionHandler.class));
+					rules(beanFactory, ResponseEntityExceptionHandler.class));
+		}
+
+		@Bean
+		RequestCommitsInterceptor distributedLockRequestCommitsInterceptor() {
+			return new RequestCommitsInterceptor();
 		}
 
 		@Bean
@@ -96,7 +126,7 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 			Class<?> advice = ClassUtils.resolveClassName(REACTIVE_ADVICE, beanFactory.getBeanClassLoader());
 			ServerCodecConfigurer server = codecs.getIfUnique();
 			return new ReactiveLockExceptionHandler((server != null) ? server.getWriters() : List.of(),
-					hasBean(beanFactory, advice));
+					rules(beanFactory, advice));
 		}
 
 	}

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.lockspring.LockFailures;
@@ -92,8 +93,27 @@ abstract class ProblemDetailsContract {
 	}
 
 	@Test
-	void changesNothingWithoutProblemDetails() {
-		assertStatus(List.of(), List.of(), "busy", 500);
+	void hasTheSameStatusWithoutProblemDetails() {
+		run(List.of(), List.of(), (client) -> {
+			for (Failure failure : LockFailures.all()) {
+				for (String path : List.of("/now/" + failure.name(), "/later/" + failure.name())) {
+					Response response = client.post(path);
+					assertThat(response.status()).as(path).isEqualTo(failure.status());
+					assertThat(response.contentType()).as(path).isNotEqualTo("application/problem+json");
+					assertThat(response.body()).as(path).doesNotContain(LockFailures.SECRET);
+				}
+			}
+		});
+	}
+
+	@Test
+	void invitesNoRetryIfADatabaseCanCommitUnseen() {
+		run(List.of(), List.of(JdbcDataSource.class), (client) -> {
+			assertThat(client.post("/now/outage").status()).isEqualTo(500);
+			assertThat(client.post("/later/outage").status()).isEqualTo(500);
+			assertThat(client.post("/now/busy").status()).isEqualTo(409);
+		});
+		assertStatus(List.of(enabled()), List.of(JdbcDataSource.class), "outage", 503);
 	}
 
 	@Test
@@ -122,6 +142,7 @@ abstract class ProblemDetailsContract {
 	@Test
 	void canBeSwitchedOff() {
 		assertStatus(List.of(enabled(), "lock.problem-details.enabled=no"), List.of(), "busy", 500);
+		assertStatus(List.of("lock.problem-details.enabled=false"), List.of(), "busy", 500);
 	}
 
 	@Test
@@ -132,6 +153,7 @@ abstract class ProblemDetailsContract {
 	@Test
 	void aCatchAllAdviceWins() {
 		assertStatus(List.of(enabled()), List.of(CatchAll.class), "busy", OWN);
+		assertStatus(List.of(), List.of(CatchAll.class), "busy", OWN);
 	}
 
 	@Test

@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.internal.RequestCommits;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 
@@ -98,7 +99,7 @@ public final class AutoCommitDataSource extends DelegatingDataSource {
 	 */
 	<T> T call(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {
 		return (obtainTargetDataSource() instanceof OwnPool pool) ? pool.serve(() -> connect(statements, repeatable))
-				: connect(statements, repeatable);
+				: RequestCommits.ignoring(() -> connect(statements, repeatable));
 	}
 
 	private <T> T connect(Function<JdbcSession, T> statements, Predicate<DataAccessException> repeatable) {

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 
 import org.lockspring.CurrentLock;
+import org.lockspring.internal.RequestCommits;
 
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.ConnectionProxy;
@@ -63,6 +64,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 
 	/** Return a connection of the target as the application gets it. */
 	public Connection wrap(Connection connection) {
+		RequestCommits.borrowed();
 		// A lazy proxy would connect to answer, so its first statement asks
 		boolean observed = !CurrentLock.leases().isEmpty()
 				|| ((connection instanceof ConnectionProxy) ? this.product != Product.OTHER : learn(connection));

@@ -22,6 +22,7 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.fencing.internal.TransactionConflict;
+import org.lockspring.internal.RequestCommits;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
@@ -120,8 +121,7 @@ public final class JdbcSession implements TransactionSession {
 
 	/** Return the database behind a data source. Connects to it. */
 	public static SqlDatabase database(DataSource dataSource, LockTables tables) {
-		return Objects.requireNonNull(new JdbcTemplate(dataSource)
-			.execute((ConnectionCallback<SqlDatabase>) (connection) -> database(connection, tables)));
+		return withConnection(new JdbcTemplate(dataSource), (connection) -> database(connection, tables));
 	}
 
 	public SqlDatabase database() {
@@ -160,8 +160,8 @@ public final class JdbcSession implements TransactionSession {
 	private String describeLocation() {
 		try {
 			// Not with this session's template, which would describe its own failure
-			return Objects.requireNonNull(new JdbcTemplate(this.dataSource)
-				.execute((Connection connection) -> Location.of(connection, dialect()).toString()));
+			return withConnection(new JdbcTemplate(this.dataSource),
+					(connection) -> Location.of(connection, dialect()).toString());
 		}
 		catch (DataAccessException ex) {
 			return "";
@@ -253,13 +253,14 @@ public final class JdbcSession implements TransactionSession {
 
 	public <T> T execute(String sql, Map<String, ?> parameters, PreparedStatementCallback<T> callback) {
 		SqlDatabase.Bound bound = this.database.bind(sql, parameters);
-		return Objects.requireNonNull(this.jdbc.execute(bound.text(), (PreparedStatement statement) -> {
-			bind(statement, bound);
-			if (this.strict && statement.getQueryTimeout() > this.timeout && this.timeout > 0) {
-				statement.setQueryTimeout(this.timeout);
-			}
-			return EvictingPool.execute(statement, callback);
-		}));
+		return RequestCommits
+			.ignoring(() -> Objects.requireNonNull(this.jdbc.execute(bound.text(), (PreparedStatement statement) -> {
+				bind(statement, bound);
+				if (this.strict && statement.getQueryTimeout() > this.timeout && this.timeout > 0) {
+					statement.setQueryTimeout(this.timeout);
+				}
+				return EvictingPool.execute(statement, callback);
+			})));
 	}
 
 	private static void bind(PreparedStatement statement, SqlDatabase.Bound bound) throws SQLException {
@@ -279,7 +280,12 @@ public final class JdbcSession implements TransactionSession {
 	}
 
 	public <T> T withConnection(ConnectionCallback<T> callback) {
-		return Objects.requireNonNull(this.jdbc.execute(callback));
+		return withConnection(this.jdbc, callback);
+	}
+
+	/** Run the library's own statements on a connection of a template. */
+	public static <T> T withConnection(JdbcTemplate jdbc, ConnectionCallback<T> callback) {
+		return RequestCommits.ignoring(() -> Objects.requireNonNull(jdbc.execute(callback)));
 	}
 
 	@Override

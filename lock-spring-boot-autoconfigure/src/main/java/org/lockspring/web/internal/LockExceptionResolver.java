@@ -1,5 +1,6 @@
 package org.lockspring.web.internal;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -26,9 +27,9 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExcep
  * Answers a request that a lock has refused with a problem detail, in Spring MVC. It is
  * the last resolver, and not an advice, so that every exception handler of the
  * application comes first. The application's {@code ResponseEntityExceptionHandler}
- * renders the problem, as an {@link ErrorResponseException}. Without such a handler, only
- * a busy lock with a {@linkplain org.lockspring.LockRequest#withBusyMessage message} is
- * answered.
+ * renders the problem, as an {@link ErrorResponseException}. Without such a handler, the
+ * error page has the status, unless a busy lock has a
+ * {@linkplain org.lockspring.LockRequest#withBusyMessage message}.
  *
  * @since 0.1.0
  */
@@ -36,17 +37,15 @@ public final class LockExceptionResolver implements HandlerExceptionResolver, Or
 
 	private final Supplier<Stream<HandlerExceptionResolver>> resolvers;
 
-	private final boolean problemDetails;
+	private final ResponseRules rules;
 
 	/**
 	 * Create a resolver.
 	 * @param resolvers supplies the resolvers of the application, in their order
-	 * @param problemDetails whether the application has a
-	 * {@code ResponseEntityExceptionHandler}
 	 */
-	public LockExceptionResolver(Supplier<Stream<HandlerExceptionResolver>> resolvers, boolean problemDetails) {
+	public LockExceptionResolver(Supplier<Stream<HandlerExceptionResolver>> resolvers, ResponseRules rules) {
 		this.resolvers = resolvers;
-		this.problemDetails = problemDetails;
+		this.rules = rules;
 	}
 
 	@Override
@@ -57,15 +56,18 @@ public final class LockExceptionResolver implements HandlerExceptionResolver, Or
 	@Override
 	public @Nullable ModelAndView resolveException(HttpServletRequest request, HttpServletResponse response,
 			@Nullable Object handler, Exception ex) {
-		ProblemDetail problem = LockProblems.of(ex, this.problemDetails,
+		ProblemDetail problem = LockProblems.of(ex, this.rules,
 				(code) -> BusyResponseResolver.translate(code, request));
 		if (problem == null || response.isCommitted()) {
 			return null;
 		}
+		if (!LockProblems.isBody(ex, this.rules)) {
+			return sendError(request, response, problem, ex);
+		}
 		Exception answer = new ErrorResponseException(HttpStatusCode.valueOf(problem.getStatus()), problem, ex);
 		for (HandlerExceptionResolver resolver : annotatedHandlers()) {
 			ModelAndView rendered = resolver.resolveException(request, response, handler, answer);
-			if (rendered == null && !this.problemDetails) {
+			if (rendered == null && !this.rules.problemDetails()) {
 				rendered = resolver.resolveException(request, response, Renderer.asHandler(), answer);
 			}
 			if (rendered != null) {
@@ -74,6 +76,19 @@ public final class LockExceptionResolver implements HandlerExceptionResolver, Or
 			}
 		}
 		return null;
+	}
+
+	private static @Nullable ModelAndView sendError(HttpServletRequest request, HttpServletResponse response,
+			ProblemDetail problem, Exception failure) {
+		try {
+			response.sendError(problem.getStatus());
+		}
+		catch (IOException ex) {
+			failure.addSuppressed(ex);
+			return null;
+		}
+		LockProblems.log(request.getMethod(), request.getRequestURI(), problem, failure);
+		return new ModelAndView();
 	}
 
 	/** Spring's other resolvers would send the status without a problem detail. */

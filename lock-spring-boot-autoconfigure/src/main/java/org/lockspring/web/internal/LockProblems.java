@@ -29,17 +29,16 @@ final class LockProblems {
 
 	/**
 	 * Return the problem of a failure; {@code null} if it remains an internal error.
-	 * @param enabled whether the application uses problem details. Otherwise, only a lock
-	 * with a message for the end user has one
 	 * @param messages translates a message code; returns {@code null} for any other text
 	 */
-	static @Nullable ProblemDetail of(Throwable failure, boolean enabled, Function<String, @Nullable String> messages) {
+	static @Nullable ProblemDetail of(Throwable failure, ResponseRules rules,
+			Function<String, @Nullable String> messages) {
 		RuntimeException refusal = RetryableLockFailures.findRefusal(failure);
 		String message = (refusal instanceof LockNotAcquiredException busy) ? busy.getBusyMessage() : null;
 		if (message != null) {
 			return BusyProblem.of(Objects.requireNonNullElse(messages.apply(message), message));
 		}
-		if (refusal == null || !enabled) {
+		if (refusal == null) {
 			return null;
 		}
 		if (refusal instanceof LockNotAcquiredException) {
@@ -51,6 +50,10 @@ final class LockProblems {
 		if (refusal instanceof TransactionConflict) {
 			return problem(HttpStatus.CONFLICT, "Resource changed", "Another operation has changed the resource.");
 		}
+		// Only the failure of another thread comes in a wrapper
+		if (!rules.allowsRetry(refusal.equals(failure))) {
+			return null;
+		}
 		if (refusal instanceof LockUnavailableException) {
 			return problem(HttpStatus.SERVICE_UNAVAILABLE, "Lock unavailable",
 					"The resource cannot be locked at the moment.");
@@ -59,6 +62,13 @@ final class LockProblems {
 		// lock
 		return problem(HttpStatus.SERVICE_UNAVAILABLE, "Lock lost",
 				"The server lost its lock on the resource before it could commit.");
+	}
+
+	/** Return whether the problem is the body, and not the application's error page. */
+	static boolean isBody(Throwable failure, ResponseRules rules) {
+		return rules.problemDetails()
+				|| (RetryableLockFailures.findRefusal(failure) instanceof LockNotAcquiredException busy
+						&& busy.getBusyMessage() != null);
 	}
 
 	private static ProblemDetail problem(HttpStatus status, String title, String detail) {

@@ -9,10 +9,12 @@ import reactor.core.publisher.Mono;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.Ordered;
 import org.springframework.core.ResolvableType;
+import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.codec.HttpMessageWriter;
 import org.springframework.http.server.reactive.ServerHttpResponse;
+import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebExceptionHandler;
 
@@ -28,17 +30,11 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 
 	private final List<HttpMessageWriter<?>> writers;
 
-	private final boolean problemDetails;
+	private final ResponseRules rules;
 
-	/**
-	 * Create a handler.
-	 * @param writers as in the other constructor
-	 * @param problemDetails whether the application uses problem details. Otherwise, only
-	 * a busy lock with a {@linkplain org.lockspring.LockRequest#withBusyMessage message}
-	 * is answered
-	 */
-	public ReactiveLockExceptionHandler(List<HttpMessageWriter<?>> writers, boolean problemDetails) {
-		this.problemDetails = problemDetails;
+	/** Create a handler, given all message writers of the server. */
+	public ReactiveLockExceptionHandler(List<HttpMessageWriter<?>> writers, ResponseRules rules) {
+		this.rules = rules;
 		this.writers = writers.stream()
 			.filter((writer) -> writer.canWrite(PROBLEM, MediaType.APPLICATION_PROBLEM_JSON))
 			.toList();
@@ -58,13 +54,18 @@ public final class ReactiveLockExceptionHandler implements WebExceptionHandler, 
 	@SuppressWarnings("unchecked") // the writer has accepted the type
 	public Mono<Void> handle(ServerWebExchange exchange, Throwable ex) {
 		ServerHttpResponse response = exchange.getResponse();
-		ProblemDetail problem = this.writers.isEmpty() ? null
-				: LockProblems.of(ex, this.problemDetails, (code) -> ReactiveBusyResponses.translate(code, exchange));
+		ProblemDetail problem = LockProblems.of(ex, this.rules,
+				(code) -> ReactiveBusyResponses.translate(code, exchange));
 		if (problem == null || response.isCommitted()) {
 			return Mono.error(ex);
 		}
 		String path = exchange.getRequest().getPath().value();
 		LockProblems.log(exchange.getRequest().getMethod().name(), path, problem, ex);
+		if (this.writers.isEmpty() || !LockProblems.isBody(ex, this.rules)) {
+			// Spring Boot's error handler follows, and renders the error page
+			return Mono
+				.error(new ResponseStatusException(HttpStatusCode.valueOf(problem.getStatus()), problem.getDetail()));
+		}
 		problem.setInstance(URI.create(path));
 		response.setRawStatusCode(problem.getStatus());
 		// The headers may describe the body that the controller was about to send

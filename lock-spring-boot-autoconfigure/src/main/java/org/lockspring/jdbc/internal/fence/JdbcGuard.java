@@ -16,6 +16,7 @@ import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.internal.InnerCommits;
+import org.lockspring.internal.RequestCommits;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.Routing;
@@ -307,16 +308,18 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		if (TransactionSynchronizationManager.hasResource(this.dataSource)) {
 			return withConnection(callback);
 		}
-		try (Connection connection = this.dataSource.getConnection()) {
-			return Objects.requireNonNull(callback.doInConnection(connection));
-		}
-		catch (SQLException ex) {
-			throw new CannotGetJdbcConnectionException("There is no usable connection: " + ex.getMessage(), ex);
-		}
+		return RequestCommits.ignoring(() -> {
+			try (Connection connection = this.dataSource.getConnection()) {
+				return Objects.requireNonNull(callback.doInConnection(connection));
+			}
+			catch (SQLException ex) {
+				throw new CannotGetJdbcConnectionException("There is no usable connection: " + ex.getMessage(), ex);
+			}
+		});
 	}
 
 	private <T> T withConnection(ConnectionCallback<T> callback) {
-		return Objects.requireNonNull(new JdbcTemplate(this.dataSource).execute(callback));
+		return JdbcSession.withConnection(new JdbcTemplate(this.dataSource), callback);
 	}
 
 	/** Explain that the table is missing, and how to create it. Asks the database. */
