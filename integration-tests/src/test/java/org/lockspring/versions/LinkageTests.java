@@ -99,6 +99,8 @@ class LinkageTests {
 		alternatives.keySet()
 			.removeIf((user) -> user.contains(" DataMongo")
 					|| (!VERSION.startsWith("3.") && user.contains(" MongoData")));
+		// Spring Boot 4 has no @MockBean
+		alternatives.keySet().removeIf((user) -> user.endsWith(" MockitoBeans") && !VERSION.startsWith("3."));
 		assertThat(alternatives).hasSizeGreaterThan(5)
 			.allSatisfy((user, names) -> assertThat(names).as(user)
 				.anyMatch((name) -> ClassUtils.isPresent(name, this.classPath)));
