@@ -107,7 +107,7 @@ class ArchitectureTests {
 			Map.entry(List.of("reactor..", "org.reactivestreams.."), Set.of("core", "annotation", "r2dbc", "web")),
 			Map.entry(List.of("io.etcd..", "io.grpc.."), Set.of("etcd")),
 			Map.entry(List.of("org.apache.curator..", "org.apache.zookeeper.."), Set.of("zookeeper")),
-			Map.entry(List.of("org.testcontainers.."), Set.of()),
+			Map.entry(List.of("org.testcontainers..", "org.springframework.test.."), Set.of()),
 			Map.entry(List.of("io.micrometer.common..", "io.micrometer.observation.."), Set.of("observation")),
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
@@ -463,7 +463,9 @@ class ArchitectureTests {
 	 */
 	private static DescribedPredicate<JavaClass> needAnExactTime() {
 		return DescribedPredicate.describe("would be harmed by a wrong time",
-				(type) -> !Set.of("LockHolder", "Owners", "CleanupTurn", "WitnessRows", "ChangedKeyCheck")
+				(type) -> !Set
+					.of("LockHolder", "Owners", "CleanupTurn", "WitnessRows", "ChangedKeyCheck", "MemoryLockBackend",
+							"MemoryRunStore")
 					.contains(type.getSimpleName()));
 	}
 

@@ -142,7 +142,7 @@ abstract class ClaimContract {
 	@OnBothDatabases
 	void staleTokenIsRefused(String platform) {
 		Fixture given = fixture(platform);
-		given.jdbc().update("UPDATE lock_fence SET token = token + 1000");
+		given.jdbc().update("UPDATE lock_fence SET token = token * 2");
 		assertThat(catchThrowable(given.engine()::deposit)).isInstanceOf(StaleFencingTokenException.class)
 			.matches(new LockRetryPredicate());
 		assertThat(given.balance()).isZero();

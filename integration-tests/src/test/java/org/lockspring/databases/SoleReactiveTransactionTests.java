@@ -115,7 +115,7 @@ class SoleReactiveTransactionTests extends DatabaseFixture {
 	}
 
 	private void overtake() {
-		this.observer.update("UPDATE lock_fence SET token = token + 1000 WHERE resource = ?", name());
+		this.observer.update("UPDATE lock_fence SET token = token * 2 WHERE resource = ?", name());
 	}
 
 	private int balance() {

@@ -141,7 +141,7 @@ class UndoneClaimTests {
 		private boolean claimAsANewerHolder(String key) {
 			return CompletableFuture
 				.supplyAsync(() -> this.observer
-					.update("UPDATE lock_fence SET token = token + 1000 WHERE resource LIKE ?", "%" + key + "%"))
+					.update("UPDATE lock_fence SET token = token * 2 WHERE resource LIKE ?", "%" + key + "%"))
 				.join() > 0;
 		}
 

@@ -103,7 +103,7 @@ abstract class InnoDbReactiveTransactionContract {
 		return read().flatMap((amount) -> this.client.sql("UPDATE counter SET amount = " + (amount + 1)).then());
 	}
 
-	private void insertClaim(int token) {
+	private void insertClaim(long token) {
 		this.database.jdbc()
 			.update("REPLACE INTO lock_fence VALUES (?, ?, 'other', 'memory', CURRENT_TIMESTAMP)",
 					new StoredNames("laws").of(this.key), token);
@@ -143,7 +143,7 @@ abstract class InnoDbReactiveTransactionContract {
 	void firstClaimWaitsNoLongerThanTheClaimTimeout() {
 		start("200ms");
 		this.database.jdbc().execute("BEGIN");
-		insertClaim(99);
+		insertClaim(Long.MAX_VALUE);
 		assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(() -> locked(this.key, transaction(deposit())).block(LongTtl.VALUE))
 			.withMessageContaining("within 200 ms");
@@ -154,7 +154,7 @@ abstract class InnoDbReactiveTransactionContract {
 	void ignoredTimeoutOfAClaimCommitsAllOrNothing() {
 		start("200ms");
 		this.database.jdbc().execute("BEGIN");
-		insertClaim(99);
+		insertClaim(Long.MAX_VALUE);
 		Throwable failure = catchThrowable(transaction(deposit()
 			.then(locked(this.key, Mono.error(new AssertionError())).onErrorComplete(LockUnavailableException.class))
 			.then(deposit()))::block);
@@ -169,7 +169,7 @@ abstract class InnoDbReactiveTransactionContract {
 		start("1m");
 		// The database rolls back the smaller transaction, whichever waits first
 		this.database.jdbc().execute("BEGIN");
-		insertClaim(99);
+		insertClaim(Long.MAX_VALUE);
 		for (int i = 0; i < 20; i++) {
 			this.database.jdbc().update("INSERT INTO lock_fence VALUES (?, 1, '', 'memory', CURRENT_TIMESTAMP)", i);
 		}
@@ -186,7 +186,7 @@ abstract class InnoDbReactiveTransactionContract {
 	@Test
 	void writeAfterARollbackByTheDatabaseIsStillFenced() {
 		start("1m");
-		Mono<Void> overtaken = this.client.sql("ROLLBACK").then().then(elsewhere(() -> insertClaim(99)));
+		Mono<Void> overtaken = this.client.sql("ROLLBACK").then().then(elsewhere(() -> insertClaim(Long.MAX_VALUE)));
 		assertThat(catchThrowable(locked(this.key, transaction(overtaken.then(deposit())))::block))
 			.isInstanceOf(StaleFencingTokenException.class);
 		assertThat(this.database.amount(this.key)).isZero();

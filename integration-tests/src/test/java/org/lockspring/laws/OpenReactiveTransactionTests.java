@@ -108,7 +108,7 @@ class OpenReactiveTransactionTests {
 
 	private void insertClaim() {
 		this.database.jdbc()
-			.update("INSERT INTO lock_fence VALUES (?, 99, 'other', 'memory', CURRENT_TIMESTAMP)",
+			.update("INSERT INTO lock_fence VALUES (?, 9000000000000000, 'other', 'memory', CURRENT_TIMESTAMP)",
 					new StoredNames("laws").of(this.key));
 	}
 

@@ -2,7 +2,6 @@ package org.lockspring.autoconfigure;
 
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.core.LockBackends;
-import org.lockspring.core.internal.lease.LostCounterRepair;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.internal.report.Reporter;
@@ -47,24 +46,12 @@ public final class LocalLockAutoConfiguration implements AopInfrastructureBean {
 		return new LockBackends(memory, memory);
 	}
 
-	/**
-	 * Raises the tokens above those that guards of the application remember from earlier
-	 * processes.
-	 */
-	@Bean
-	LostCounterRepair distributedLockLocalCounterRepair(LockBackends backends) {
-		return new LostCounterRepair(backends);
-	}
-
 	@Bean
 	AnyToken distributedLockLocalGuard() {
 		return new AnyToken();
 	}
 
-	/**
-	 * Takes the place of the guard in the database, which would refuse these tokens: they
-	 * begin at 1 in every process.
-	 */
+	/** Takes the place of the guard in the database, which then needs no table. */
 	record AnyToken() implements FencingGuard, AopInfrastructureBean {
 
 		@Override

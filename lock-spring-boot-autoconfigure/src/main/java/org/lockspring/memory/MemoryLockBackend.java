@@ -1,8 +1,11 @@
 package org.lockspring.memory;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,14 +30,14 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 
 /**
  * Keeps locks in memory, for tests and for applications that always run as one process.
- * All locks share one counter, so a lock that is not held uses no memory. The counter
- * starts at 1 in every process: a fencing guard whose database outlives the process
- * refuses the tokens of the next one, unless {@code lock.fencing.heal=true}.
+ * All locks share one counter, so a lock that is not held uses no memory. A token is at
+ * least the wall clock's time in microseconds, as in Redis. A database that outlives the
+ * process, or that two test contexts share, therefore accepts the tokens of each, unless
+ * the clock steps back.
  * <p>
  * The auto-configuration provides this class as a bean if {@code lock.efficiency.backend}
  * or {@code lock.correctness.backend} is {@code memory}, and with
- * {@code lock.enabled=false}. In the last case, the counter is raised without
- * {@code lock.fencing.heal}.
+ * {@code lock.enabled=false}.
  *
  * @since 0.1.0
  */
@@ -53,7 +56,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	/** The number of entries at which the expired ones are removed. */
 	private int sweepAt;
 
-	/** Create a backend without locks, whose first token is 1. */
+	/** Create a backend without locks. */
 	public MemoryLockBackend() {
 		this(System::nanoTime);
 	}
@@ -134,8 +137,11 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	}
 
 	private @Nullable FencingToken token(LockAttempt attempt) {
-		return (attempt.mode() == LockMode.CORRECTNESS)
-				? new FencingToken(this.counter.incrementAndGet(), attempt.owner()) : null;
+		if (attempt.mode() != LockMode.CORRECTNESS) {
+			return null;
+		}
+		long micros = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
+		return new FencingToken(this.counter.updateAndGet((last) -> Math.max(last + 1, micros)), attempt.owner());
 	}
 
 	@Override
@@ -189,7 +195,11 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 	 * Remove all locks, like a store that has lost its data. Tokens continue to rise.
 	 */
 	public void reset() {
-		this.entries.clear();
+		resetExcept(Set.of());
+	}
+
+	void resetExcept(Set<String> names) {
+		this.entries.keySet().retainAll(names);
 		this.readers.reset();
 	}
 

@@ -214,9 +214,10 @@ class LockFencingAutoConfigurationTests {
 		this.contextRunner.withPropertyValues("lock.fencing.heal=true").run((context) -> {
 			assertRuns(context, REQUEST);
 			JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-			jdbc.update("UPDATE lock_fence SET token = token + 1000");
+			jdbc.update("UPDATE lock_fence SET token = token * 2");
+			long ahead = jdbc.queryForObject("SELECT token FROM lock_fence", Long.class);
 			assertRuns(context, REQUEST);
-			assertThat(jdbc.queryForObject("SELECT token FROM lock_fence", Long.class)).isGreaterThan(1001);
+			assertThat(jdbc.queryForObject("SELECT token FROM lock_fence", Long.class)).isGreaterThan(ahead);
 		});
 	}
 

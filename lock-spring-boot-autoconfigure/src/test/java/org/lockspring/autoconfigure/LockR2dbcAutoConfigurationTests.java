@@ -60,8 +60,8 @@ class LockR2dbcAutoConfigurationTests {
 	void transactionOfALockedMethodClaimsItsToken() {
 		this.contextRunner.withUserConfiguration(Application.class).run((context) -> {
 			Accounts accounts = context.getBean(Accounts.class);
-			assertThat(accounts.tokens().block()).isEqualTo(2);
-			assertThat(accounts.tokens().block()).isEqualTo(4);
+			assertThat(accounts.isClaimed().block()).isTrue();
+			assertThat(accounts.isClaimed().block()).as("the next token").isTrue();
 			assertThat(context.getBean("connectionFactoryTransactionManager"))
 				.isSameAs(context.getBean(ReactiveTransactionManager.class))
 				.isInstanceOf(FencedR2dbcTransactionManager.class);
@@ -71,7 +71,7 @@ class LockR2dbcAutoConfigurationTests {
 	@Test
 	void ownTransactionManagerIsFencedAndKeepsItsSettings() {
 		this.contextRunner.withUserConfiguration(Application.class, OwnTransactionManager.class).run((context) -> {
-			assertThat(context.getBean(Accounts.class).tokens().block()).isEqualTo(2);
+			assertThat(context.getBean(Accounts.class).isClaimed().block()).isTrue();
 			FencedR2dbcTransactionManager manager = context.getBean("own", FencedR2dbcTransactionManager.class);
 			assertThat(manager.isEnforceReadOnly()).isTrue();
 			assertThat(manager.getTransactionExecutionListeners()).contains(OwnTransactionManager.LISTENER);
@@ -81,7 +81,7 @@ class LockR2dbcAutoConfigurationTests {
 	@Test
 	void transactionManagerThatCannotBeFencedIsReported(CapturedOutput output) {
 		this.contextRunner.withUserConfiguration(Application.class, SpecialTransactionManager.class)
-			.run((context) -> assertThat(output).contains("Accounts#tokens", "'special' are not fenced"));
+			.run((context) -> assertThat(output).contains("Accounts#isClaimed", "'special' are not fenced"));
 	}
 
 	@Test
@@ -99,7 +99,7 @@ class LockR2dbcAutoConfigurationTests {
 		this.contextRunner.withUserConfiguration(Application.class)
 			.withPropertyValues("lock.tables.prefix=app_")
 			.run((context) -> await().untilAsserted(
-					() -> assertThat(output).contains("Accounts#tokens", "CREATE TABLE IF NOT EXISTS app_fence")));
+					() -> assertThat(output).contains("Accounts#isClaimed", "CREATE TABLE IF NOT EXISTS app_fence")));
 	}
 
 	@Test
@@ -108,9 +108,9 @@ class LockR2dbcAutoConfigurationTests {
 			.withBean(SqlDialect.class, () -> SqlDialect.standard("H2"))
 			.run((context) -> {
 				await().untilAsserted(
-						() -> assertThat(output).contains("Accounts#tokens", "lock.fencing.r2dbc.enabled=false"));
+						() -> assertThat(output).contains("Accounts#isClaimed", "lock.fencing.r2dbc.enabled=false"));
 				assertThatExceptionOfType(InvalidLockDefinitionException.class)
-					.isThrownBy(context.getBean(Accounts.class).tokens()::block);
+					.isThrownBy(context.getBean(Accounts.class).isClaimed()::block);
 				assertThat(TransactionalOperator.create(context.getBean(ReactiveTransactionManager.class))
 					.transactional(Mono.just("unlocked"))
 					.block()).isEqualTo("unlocked");
@@ -222,15 +222,15 @@ class LockR2dbcAutoConfigurationTests {
 			this.database = database;
 		}
 
-		/** Return the token that the guard has, plus that of the lease. */
+		/** Return whether the guard has the token of the lease. */
 		@Transactional
 		@DistributedLock(key = "account", mode = LockMode.CORRECTNESS)
-		public Mono<Long> tokens() {
+		public Mono<Boolean> isClaimed() {
 			return this.database.sql("SELECT token FROM lock_fence")
 				.map((row) -> row.get(0, Long.class))
 				.one()
 				.flatMap((claimed) -> ReactiveLockTemplate.currentLease()
-					.map((lease) -> claimed + lease.fencingToken().value()));
+					.map((lease) -> claimed == lease.fencingToken().value()));
 		}
 
 	}

@@ -122,21 +122,24 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 
 	@Test
 	void transactionClaimsTheTokenOfTheChain() {
-		this.locks.execute(REQUEST, (lease) -> transaction().transactional(deposit(1))).block();
+		long token = this.locks
+			.execute(REQUEST,
+					(lease) -> transaction().transactional(deposit(1)).thenReturn(lease.fencingToken().value()))
+			.block();
 		assertThat(balance("a").block()).isOne();
 		assertThatExceptionOfType(StaleFencingTokenException.class)
-			.isThrownBy(() -> this.guard.claim(NAME, new FencingToken(1, "other")));
-		this.guard.claim(NAME, new FencingToken(2, "other"));
+			.isThrownBy(() -> this.guard.claim(NAME, new FencingToken(token, "other")));
+		this.guard.claim(NAME, new FencingToken(token + 1, "other"));
 	}
 
 	@Test
 	void transactionOfAStaleHolderDoesNotBegin() {
-		this.guard.claim(NAME, new FencingToken(9, "later"));
+		this.guard.claim(NAME, new FencingToken(Long.MAX_VALUE, "later"));
 		for (int i = 0; i < 3; i++) {
 			assertThatExceptionOfType(StaleFencingTokenException.class)
 				.isThrownBy(
 						() -> this.locks.execute(REQUEST, (lease) -> transaction().transactional(deposit(1))).block())
-				.satisfies((ex) -> assertThat(ex.getNewest().value()).isEqualTo(9));
+				.satisfies((ex) -> assertThat(ex.getNewest().value()).isEqualTo(Long.MAX_VALUE));
 		}
 		assertThat(balance("a").block()).isZero();
 	}
@@ -144,7 +147,8 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 	@Test
 	void refusalAfterAnEarlierCommitLeavesTheOutcomeUnknown() {
 		// The guard blocks, and the driver's threads must not
-		Mono<Void> overtaken = Mono.<Void>fromRunnable(() -> this.guard.claim(NAME, new FencingToken(9, "later")))
+		Mono<Void> overtaken = Mono
+			.<Void>fromRunnable(() -> this.guard.claim(NAME, new FencingToken(Long.MAX_VALUE, "later")))
 			.subscribeOn(Schedulers.boundedElastic());
 		assertThatExceptionOfType(LockOutcomeUnknownException.class).isThrownBy(
 				() -> this.locks

@@ -37,6 +37,9 @@ class LostCounterTests {
 
 	private static final String NAME = "app:{k}";
 
+	/** Centuries ahead of the store's clock. */
+	private static final long AHEAD = 9_000_000_000_000_000L;
+
 	private final NewestTokens guard = new NewestTokens();
 
 	private final MemoryLockBackend store = new MemoryLockBackend();
@@ -50,10 +53,10 @@ class LostCounterTests {
 
 	@Test
 	void latestHolderLearnsThatTheStoreHasLostItsCounter() {
-		this.guard.claim(NAME, new FencingToken(1000, "before"));
+		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
 		assertThatExceptionOfType(FencingTokenRegressionException.class)
 			.isThrownBy(() -> locks(this.store, false).execute(REQUEST, (lease) -> fail("ran")))
-			.withMessageContainingAll(NAME, "1000", "lost its counter", "lock.fencing.heal=true");
+			.withMessageContainingAll(NAME, String.valueOf(AHEAD), "lost its counter", "lock.fencing.heal=true");
 	}
 
 	@Test
@@ -70,34 +73,35 @@ class LostCounterTests {
 
 	@Test
 	void counterIsRaisedAndTheLockAcquiredAgainBeforeTheMethodRuns() {
-		this.guard.claim(NAME, new FencingToken(1000, "before"));
+		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
 		LockTemplate locks = locks(this.store, true);
 		assertThat(locks.<Long, RuntimeException>execute(REQUEST, (lease) -> lease.fencingToken().value()))
-			.isEqualTo(1001);
+			.isEqualTo(AHEAD + 1);
 		assertThat(locks.<Long, RuntimeException>execute(REQUEST, (lease) -> lease.fencingToken().value()))
-			.isEqualTo(1002);
+			.isEqualTo(AHEAD + 2);
 	}
 
 	@Test
 	void counterIsRaisedForAReactiveCaller() {
-		this.guard.claim(NAME, new FencingToken(1000, "before"));
+		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
 		ReactiveLockTemplate locks = new ReactiveLockTemplate(locks(this.store, true));
-		assertThat(locks.execute(REQUEST, (lease) -> Mono.just(lease.fencingToken().value())).block()).isEqualTo(1001);
+		assertThat(locks.execute(REQUEST, (lease) -> Mono.just(lease.fencingToken().value())).block())
+			.isEqualTo(AHEAD + 1);
 	}
 
 	@Test
 	void acquisitionIsRepeatedOnlyOnce() {
-		this.guard.claim(NAME, new FencingToken(1000, "before"));
+		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
 		this.guard.beforeNextClaim = () -> this.guard.beforeNextClaim = () -> this.guard.newest.put(NAME,
-				new FencingToken(2000, "before"));
+				new FencingToken(AHEAD + 1000, "before"));
 		assertThatExceptionOfType(FencingTokenRegressionException.class)
 			.isThrownBy(() -> locks(this.store, true).execute(REQUEST, (lease) -> fail("ran")))
-			.satisfies((ex) -> assertThat(ex.getPresented().value()).isEqualTo(1001));
+			.satisfies((ex) -> assertThat(ex.getPresented().value()).isEqualTo(AHEAD + 1));
 	}
 
 	@Test
 	void storeWhoseTokensCannotBeRaisedIsNamed() {
-		this.guard.claim(NAME, new FencingToken(1000, "before"));
+		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
 		assertThatExceptionOfType(FencingTokenRegressionException.class)
 			.isThrownBy(() -> locks(new Unraisable(this.store), true).execute(REQUEST, (lease) -> fail("ran")))
 			.satisfies((ex) -> assertThat(ex.getSuppressed()).extracting(Throwable::getMessage)

@@ -483,7 +483,7 @@ abstract class TransactionFenceContract {
 		Client stale = client();
 		Client newer = client();
 		newer.locks.execute(Client.REQUEST, (lease) -> null);
-		newer.jdbc.update("UPDATE lock_fence SET token = 1000000");
+		newer.jdbc.update("UPDATE lock_fence SET token = token * 2");
 		stale.transaction.executeWithoutResult((status) -> {
 			assertThatExceptionOfType(StaleFencingTokenException.class)
 				.isThrownBy(() -> stale.locks.execute(Client.REQUEST, (lease) -> {
@@ -499,7 +499,7 @@ abstract class TransactionFenceContract {
 	void storeThatLostItsCounterIsRefusedBeforeTheBodyRuns() {
 		Client client = client();
 		client.locks.execute(Client.REQUEST, (lease) -> null);
-		client.jdbc.update("UPDATE lock_fence SET token = 1000000");
+		client.jdbc.update("UPDATE lock_fence SET token = token * 2");
 		assertThatExceptionOfType(StaleFencingTokenException.class)
 			.isThrownBy(() -> client.locks.execute(Client.REQUEST, (lease) -> {
 				throw new AssertionError("The body ran");
