@@ -4,36 +4,44 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
+import org.lockspring.backend.internal.DueRuns;
 import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.internal.hook.LeaderKeys;
 import org.lockspring.core.internal.hook.SubmissionRequests;
 import org.lockspring.internal.ManagedLease;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 
 /**
  * Lets a test make the locks of a {@link MemoryLockBackend} busy, lost or unavailable.
  * The library reacts as it does with a real store. Each fault is in force when its method
  * returns. Thread-safe, but a fault affects all tests that share the backend.
  * <p>
- * A Spring Boot test with that backend can inject this class. Without Spring, use
- * {@link #createTemplate()}.
+ * A Spring Boot test with {@code @AutoConfigureLocks} can inject this class. Without
+ * Spring, use {@link #createTemplate()}.
  *
  * @since 0.1.0
  */
-public final class LockFaults implements LeaseParticipant, AopInfrastructureBean {
+public final class LockFaults implements LeaseParticipant, BeanFactoryAware, AopInfrastructureBean {
 
 	/** In the format of the library's owners, so that exceptions can name the holder. */
 	private static final String RIVAL = "LockFaults since 1970-01-01T00:00:00Z rival";
@@ -49,6 +57,8 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	private final Set<String> pendingLosses = new HashSet<>();
 
 	private volatile boolean duplicates;
+
+	private volatile Supplier<@Nullable DueRuns> runs = () -> null;
 
 	/**
 	 * Create an instance without faults.
@@ -126,17 +136,46 @@ public final class LockFaults implements LeaseParticipant, AopInfrastructureBean
 	}
 
 	/**
-	 * End all faults, and {@linkplain MemoryLockBackend#reset() remove all locks}. Call
-	 * this method after each test.
+	 * Let the next call of a method with {@code once} do its work, even if that is done,
+	 * or if {@code fromNextTick} would make a new job wait. This <b>deletes all recorded
+	 * runs of the key</b>, in the caller's transaction if it has one. After the next
+	 * successful run, further calls are duplicates as usual.
+	 * @param key the key of the lock, with its expressions evaluated
+	 * @throws IllegalStateException if no application context records runs
+	 * @throws org.lockspring.LockUnavailableException if the database cannot delete them
+	 */
+	public void makeDue(String key) {
+		LockRequest request = LockRequest.of(key);
+		DueRuns recorded = this.runs.get();
+		if (recorded == null) {
+			throw new IllegalStateException(("Lock %s cannot be made due: nothing records the runs of 'once'. Put "
+					+ "@AutoConfigureLocks on a Spring Boot test, and inject LockFaults")
+				.formatted(request.description()));
+		}
+		recorded.makeDue(request.key());
+	}
+
+	/**
+	 * End all faults, and remove all locks except those of leaders, which outlive a test.
+	 * {@code @AutoConfigureLocks} calls this method after each test.
 	 */
 	public void reset() {
+		Set<String> leaders;
 		synchronized (this.leases) {
 			this.pendingLosses.clear();
-			this.leases.clear();
+			this.leases.removeIf((lease) -> !LeaderKeys.contains(lease.key()) || !lease.isValid());
+			leaders = this.leases.stream().map(ManagedLease::name).collect(Collectors.toSet());
 		}
 		this.duplicates = false;
-		this.backend.reset();
+		Optional.ofNullable(this.runs.get()).ifPresent(DueRuns::reset);
+		this.backend.resetExcept(leaders);
 		this.backend.setAvailable(true);
+	}
+
+	/** Called by Spring, not by tests. */
+	@Override
+	public void setBeanFactory(BeanFactory beanFactory) {
+		this.runs = beanFactory.getBeanProvider(DueRuns.class)::getIfUnique;
 	}
 
 	/** Called by the library, not by tests. */

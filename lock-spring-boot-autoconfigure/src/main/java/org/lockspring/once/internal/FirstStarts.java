@@ -4,12 +4,17 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredNames;
+import org.lockspring.once.RunPeriod;
 
 /**
  * Remembers when an instance with a job has started for the first time. The start of this
@@ -17,6 +22,8 @@ import org.lockspring.backend.internal.StoredNames;
  * second one. The rows have names of their own kind, which no list of runs contains.
  */
 final class FirstStarts {
+
+	private static final Log logger = LogFactory.getLog(FirstStarts.class);
 
 	private final RunStore store;
 
@@ -27,6 +34,8 @@ final class FirstStarts {
 	private final Stopwatch uptime;
 
 	private final Map<String, LockRun> known = new ConcurrentHashMap<>();
+
+	private final Set<String> explained = ConcurrentHashMap.newKeySet();
 
 	FirstStarts(RunStore store, String namespace, String instance, Stopwatch uptime) {
 		this.store = store;
@@ -50,6 +59,15 @@ final class FirstStarts {
 		LockRun first = this.known.get(job.name());
 		return (first != null) ? first
 				: this.store.latest(this.names.of(job.name()), 1).stream().findFirst().orElseGet(() -> own(job));
+	}
+
+	/** Say once why the calls of a new job do nothing. */
+	void explainWait(OnceJob job, RunPeriod period) {
+		if (this.explained.add(job.name())) {
+			logger.info(("The job %s is new and has fromNextTick, so it is not due before %s. To run it in a test, "
+					+ "call LockFaults.makeDue")
+				.formatted(LockRequest.describe(job.name()), period.end()));
+		}
 	}
 
 	/** Return the start of this process on the database's clock. */

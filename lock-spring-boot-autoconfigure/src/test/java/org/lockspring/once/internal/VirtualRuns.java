@@ -208,6 +208,11 @@ class VirtualRuns implements RunStore {
 	}
 
 	@Override
+	public void forget(String name) {
+		throw new UnsupportedOperationException();
+	}
+
+	@Override
 	public boolean suspendsCaller(TransactionLocks.Call call) {
 		return false;
 	}

@@ -237,6 +237,10 @@ record RunTable(JdbcSession session) {
 		delete(run.key(), run.period());
 	}
 
+	int removeAll(String name) {
+		return this.session.update("DELETE FROM lock_run WHERE name = :name", Map.of("name", new SqlKey(name)));
+	}
+
 	/** Replace the last failure in the period of a run. */
 	void addFailure(LockRun run) {
 		Map<String, ?> row = row(run, "period", FAILED + run.period());
