@@ -118,7 +118,7 @@
 			<dependencies>
 				<dependency>
 					<groupId>org.springframework.boot</groupId>
-					<artifactId>spring-boot-starter-test</artifactId>
+					<artifactId>spring-boot-starter-webmvc-test</artifactId>
 					<scope>test</scope>
 				</dependency>
 				<dependency>

@@ -98,7 +98,7 @@ class DocumentationTests {
 		ByteArrayOutputStream errors = new ByteArrayOutputStream();
 		ToolProvider.getSystemJavaCompiler().run(null, null, errors, arguments.toArray(String[]::new));
 		assertThat(errors.toString()).isEmpty();
-		// The page about tests names the backends. The webhook is shown in two languages
+		// No store runs. The webhook is shown in two languages
 		Files.writeString(EXAMPLES.resolve("application.properties"), """
 				lock.efficiency.backend=memory
 				lock.correctness.backend=memory

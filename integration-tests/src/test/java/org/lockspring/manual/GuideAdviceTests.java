@@ -1,8 +1,6 @@
 package org.lockspring.manual;
 
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,13 +10,7 @@ import java.util.regex.Pattern;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.lockspring.testing.Manual;
-
-import org.springframework.boot.SpringApplication;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.io.DefaultResourceLoader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -54,24 +46,6 @@ class GuideAdviceTests {
 			constants.append(Files.readString(file, StandardCharsets.ISO_8859_1));
 		}
 		return constants.toString();
-	}
-
-	@Test
-	void propertiesForTestsDoNotHideThoseOfTheApplication(@TempDir Path main, @TempDir Path test) throws IOException {
-		String page = Manual.read(GUIDE.resolve("testing.md"));
-		Path file = test.resolve(find("`src/test/resources/([^`]+)`", page).get(0));
-		Files.createDirectories(file.getParent());
-		Files.writeString(file, find("```properties([^`]+)```", page).get(0));
-		Files.writeString(main.resolve("application.properties"),
-				"spring.application.name=shop\nlock.efficiency.backend=redis");
-		try (URLClassLoader classPath = new URLClassLoader(new URL[] { test.toUri().toURL(), main.toUri().toURL() })) {
-			SpringApplication application = new SpringApplication(new DefaultResourceLoader(classPath), Object.class);
-			application.setWebApplicationType(WebApplicationType.NONE);
-			try (ConfigurableApplicationContext context = application.run()) {
-				assertThat(context.getEnvironment().getProperty("spring.application.name")).isEqualTo("shop");
-				assertThat(context.getEnvironment().getProperty("lock.efficiency.backend")).isEqualTo("memory");
-			}
-		}
 	}
 
 	private static List<String> find(String pattern, String text) {

@@ -18,6 +18,7 @@ import org.lockspring.autoconfigure.EtcdConnectionDetails;
 import org.lockspring.autoconfigure.internal.Addresses;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnRealStores;
 import org.lockspring.autoconfigure.internal.condition.OnListCondition;
 import org.lockspring.etcd.EtcdLockBackend;
 
@@ -40,6 +41,7 @@ import org.springframework.util.StringUtils;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(Client.class)
 @ConditionalOnLocksEnabled
+@ConditionalOnRealStores
 public class EtcdLockConfiguration implements AopInfrastructureBean {
 
 	@Bean

@@ -9,6 +9,7 @@ import io.lettuce.core.SslOptions;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnRealStores;
 import org.lockspring.autoconfigure.internal.condition.OnListCondition;
 import org.lockspring.core.LockSettings;
 import org.lockspring.redis.RedlockBackend;
@@ -31,6 +32,7 @@ import org.springframework.context.annotation.Configuration;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(RedisClient.class)
 @ConditionalOnLocksEnabled
+@ConditionalOnRealStores
 @Conditional(RedlockConfiguration.OnNodes.class)
 public class RedlockConfiguration implements AopInfrastructureBean {
 

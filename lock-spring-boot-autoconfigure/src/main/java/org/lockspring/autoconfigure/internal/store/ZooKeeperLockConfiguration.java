@@ -16,6 +16,7 @@ import org.lockspring.autoconfigure.internal.Addresses;
 import org.lockspring.autoconfigure.internal.LockProperties;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
+import org.lockspring.autoconfigure.internal.condition.ConditionalOnRealStores;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnText;
 import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.zookeeper.ZooKeeperLockBackend;
@@ -41,6 +42,7 @@ import org.springframework.util.StringUtils;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(CuratorFramework.class)
 @ConditionalOnLocksEnabled
+@ConditionalOnRealStores
 public class ZooKeeperLockConfiguration implements AopInfrastructureBean {
 
 	@Bean
