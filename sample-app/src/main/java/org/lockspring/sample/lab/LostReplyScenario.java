@@ -1,11 +1,8 @@
 package org.lockspring.sample.lab;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-import io.lettuce.core.RedisClient;
-import io.lettuce.core.api.sync.RedisCommands;
 import org.lockspring.sample.embedded.EmbeddedRedis;
 import org.lockspring.sample.embedded.FreePort;
 import org.lockspring.sample.lab.Verdict.Fact;
@@ -18,8 +15,6 @@ import org.springframework.stereotype.Component;
  */
 @Component
 class LostReplyScenario {
-
-	private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
 	private static final Lane WITHOUT = new Lane("worker-1", "Naive client");
 
@@ -35,7 +30,7 @@ class LostReplyScenario {
 		run.begin(WITHOUT, WITH, new Lane("store", "Redis"));
 		int port = FreePort.find();
 		try (EmbeddedRedis redis = new EmbeddedRedis(port);
-				RedisClient observer = RedisClient.create("redis://127.0.0.1:" + port);
+				EntryWatcher entries = new EntryWatcher(run, port);
 				LossyProxy proxy = new LossyProxy(port, "-library")) {
 			Map<String, ?> properties = Map.of("lock.efficiency.backend", "redis", "lock.correctness.backend", "redis",
 					"spring.data.redis.host", "127.0.0.1", "spring.data.redis.port", proxy.port());
@@ -43,67 +38,31 @@ class LostReplyScenario {
 					RunningInstance second = this.instances.start(run, WITH, properties)) {
 				first.await("progress");
 				second.await("progress");
-				RedisCommands<String, String> commands = observer.connect().sync();
+				entries.watch(WITHOUT, "without-library");
+				entries.watch(WITH, "with-library");
 				first.begin("lockWithoutLibrary", "without-library");
-				Entry naive = new Entry(run, commands, WITHOUT, "without-library");
-				// Afterwards: its entry may be gone before that of the other one exists
 				second.begin("lockWithLibrary", "with-library");
-				Entry library = new Entry(run, commands, WITH, "with-library");
-				double with = library.awaitEnd();
-				double without = naive.awaitEnd();
-				return new Verdict((with < without) ? Outcome.SAFE : Outcome.DAMAGE,
-						("The naive client blocked all others for %.1f s, although it had given up. This library "
-								+ "removed its lock after %.1f s.")
-							.formatted(without, with),
-						List.of(new Fact("Seconds with a lock that nobody has, naive client",
-								"%.1f".formatted(without)),
-								new Fact("Seconds with a lock that nobody has, this library", "%.1f".formatted(with))));
+				return judge(first, second);
 			}
 		}
 	}
 
-	/**
-	 * An entry in Redis whose owner does not know of it.
-	 */
-	private static final class Entry {
-
-		private final Run run;
-
-		private final RedisCommands<String, String> redis;
-
-		private final Lane lane;
-
-		private final String key;
-
-		private final long start;
-
-		Entry(Run run, RedisCommands<String, String> redis, Lane lane, String key) {
-			this.run = run;
-			this.redis = redis;
-			this.lane = lane;
-			this.key = key;
-			while (!exists()) {
-				run.sleep(POLL_INTERVAL);
-			}
-			this.start = System.nanoTime();
-			run.publish("acquired", lane.id(), "Redis has locked the key, and the reply gets lost",
-					Map.of("lock", key));
+	private static Verdict judge(RunningInstance naive, RunningInstance library) {
+		String without = awaitSecondsLocked(naive);
+		String with = awaitSecondsLocked(library);
+		List<Fact> facts = List.of(new Fact("Seconds with a lock that nobody has, naive client", without),
+				new Fact("Seconds with a lock that nobody has, this library", with));
+		if (!EntryWatcher.isDeletion(library.await("released"))) {
+			return new Verdict(Outcome.DAMAGE, "Both clients blocked all others until their locks expired.", facts);
 		}
+		return new Verdict(Outcome.SAFE,
+				"The naive client blocked all others for %s s, until its lock expired. This library removed its lock after %s s."
+					.formatted(without, with),
+				facts);
+	}
 
-		private boolean exists() {
-			return !this.redis.keys("*" + this.key + "*").isEmpty();
-		}
-
-		/** Return for how many seconds the entry has existed. */
-		double awaitEnd() {
-			while (exists()) {
-				this.run.sleep(POLL_INTERVAL);
-			}
-			this.run.publish("released", this.lane.id(), "Redis has no lock for this key any more",
-					Map.of("lock", this.key));
-			return (System.nanoTime() - this.start) / 1e9;
-		}
-
+	private static String awaitSecondsLocked(RunningInstance client) {
+		return "%.1f".formatted((client.await("released").at() - client.await("acquired").at()) / 1000.0);
 	}
 
 }

@@ -52,7 +52,7 @@ class Tasks {
 		}
 	}
 
-	@DistributedLock(key = "#{#key}", ttl = "10s")
+	@DistributedLock(key = "#{#key}", ttl = "10s", waitTime = "0s") // also one attempt
 	public void lockWithLibrary(String key) {
 	}
 
