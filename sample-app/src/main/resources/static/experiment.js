@@ -10,7 +10,7 @@ const REDRAW_MILLIS = matchMedia('(prefers-reduced-motion: reduce)').matches ? 1
 export class Experiment {
 
 	#description;
-	#onRunning;
+	#page;
 	#timeline;
 	#starting = false;
 	#run = null;
@@ -20,11 +20,11 @@ export class Experiment {
 	/**
 	 * @param description as the application describes it
 	 * @param rival another experiment, to mark where the code differs; or null
-	 * @param onRunning receives true when a run starts, and false when it has ended
+	 * @param page its onChange learns that a run has begun or ended, and its onRefused that none could begin
 	 */
-	constructor(description, rival, onRunning) {
+	constructor(description, rival, page) {
 		this.#description = description;
-		this.#onRunning = onRunning;
+		this.#page = page;
 		this.element = document.getElementById('experiment').content.firstElementChild.cloneNode(true);
 		this.element.id = description.id;
 		this.#find('h3').textContent = description.title;
@@ -35,7 +35,6 @@ export class Experiment {
 		picture.setAttribute('aria-label', `Timeline of “${description.title}”. The arrow keys go from event to event.`);
 		this.#timeline = new Timeline(picture, (event) => this.#inWords(event), (event) => this.#explain(event));
 		this.#find('button').addEventListener('click', () => this.#run ? this.#stop() : this.#start());
-		addEventListener('pagehide', () => this.#run && this.#stop());
 		this.#showButton();
 		if (description.unavailable) {
 			this.#showProgress(description.unavailable, 'unavailable');
@@ -43,9 +42,23 @@ export class Experiment {
 		}
 	}
 
+	get busy() {
+		return this.#starting || this.#run !== null;
+	}
+
 	/** Allows the user to start this experiment, or forbids it while another one runs. */
 	allow(allowed) {
-		this.#find('button').disabled = !allowed || Boolean(this.#description.unavailable);
+		const button = this.#find('button');
+		const { unavailable } = this.#description;
+		if (allowed && button.disabled && !unavailable) {
+			// A refusal ends with the run that has caused it
+			this.#showProgress('', '');
+		}
+		button.disabled = !allowed || Boolean(unavailable);
+	}
+
+	focus() {
+		this.#find('button').focus();
 	}
 
 	async #start() {
@@ -54,17 +67,20 @@ export class Experiment {
 			return;
 		}
 		this.#starting = true;
-		this.#onRunning(true);
+		this.#page.onChange();
 		this.#showProgress('Starting …', 'running');
 		try {
 			const { id } = await post('lab/runs', { experiment: this.#description.id });
-			this.#follow(id);
+			this.follow(id);
 		}
 		catch (error) {
 			this.#showProgress(error.message, 'failed');
-			this.#onRunning(false);
+			if (error.cause?.status === 409) {
+				this.#page.onRefused();
+			}
 		}
 		this.#starting = false;
+		this.#page.onChange();
 	}
 
 	/** Stops the run. Its verdict follows when all of its processes have ended. */
@@ -74,7 +90,11 @@ export class Experiment {
 			.catch((error) => this.#showProgress(error.message, 'failed'));
 	}
 
-	#follow(id) {
+	/** Shows a run from its beginning, whoever has started it. */
+	follow(id) {
+		if (this.#run) {
+			this.#end('', '');
+		}
 		this.#events = [];
 		this.element.dataset.run = id;
 		this.#find('.run').hidden = true;
@@ -92,11 +112,13 @@ export class Experiment {
 		};
 		this.#run = { id, source, began: performance.now(), clock: setInterval(() => this.#draw(), REDRAW_MILLIS) };
 		this.#showButton();
+		this.#page.onChange();
+		this.#showProgress('Running …', 'running');
 	}
 
 	#receive(event) {
-		// The clock of the page never gets ahead of the events
-		this.#run.began = Math.max(this.#run.began, performance.now() - event.at);
+		// The run may have begun long before this page heard of it
+		this.#run.began = Math.min(this.#run.began, performance.now() - event.at);
 		if (event.kind === 'lanes') {
 			this.#lanes = event.lanes;
 			this.#find('.run').hidden = false;
@@ -147,7 +169,7 @@ export class Experiment {
 		this.#run = null;
 		this.#showProgress(text, state);
 		this.#showButton();
-		this.#onRunning(false);
+		this.#page.onChange();
 	}
 
 	#showButton() {

@@ -1,6 +1,7 @@
 package org.lockspring.sample.lab;
 
 import java.util.List;
+import java.util.Optional;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -42,14 +43,18 @@ class Laboratory {
 		if (experiment.unavailable() != null) {
 			throw new ResponseStatusException(HttpStatus.CONFLICT, experiment.unavailable());
 		}
-		if (this.latest != null && !this.latest.isOver()) {
+		if (running().isPresent()) {
 			throw new ResponseStatusException(HttpStatus.CONFLICT,
 					"Another experiment is running. Wait for its end, or stop it");
 		}
-		Run run = new Run();
+		Run run = new Run(experiment);
 		this.latest = run;
-		new Thread(() -> run.perform(experiment), "laboratory").start();
+		new Thread(run::perform, "laboratory").start();
 		return run;
+	}
+
+	synchronized Optional<Run> running() {
+		return Optional.ofNullable(this.latest).filter((run) -> !run.isOver());
 	}
 
 	synchronized Run find(long id) {

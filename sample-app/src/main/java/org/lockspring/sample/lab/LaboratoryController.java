@@ -38,10 +38,18 @@ class LaboratoryController {
 				ShownCode.of(Drafts.class, "open", "save", "extend", "close"));
 	}
 
+	/**
+	 * Return the run that is under way, if there is one, whichever page has started it.
+	 */
+	@GetMapping("/runs")
+	List<Started> running() {
+		return this.laboratory.running().map(Started::of).stream().toList();
+	}
+
 	@PostMapping("/runs")
 	@ResponseStatus(HttpStatus.CREATED)
 	Started start(@RequestBody Order order) {
-		return new Started(this.laboratory.start(order.experiment()).id(), order.experiment());
+		return Started.of(this.laboratory.start(order.experiment()));
 	}
 
 	/**
@@ -67,6 +75,11 @@ class LaboratoryController {
 	}
 
 	record Started(long id, String experiment) {
+
+		static Started of(Run run) {
+			return new Started(run.id(), run.experiment().id());
+		}
+
 	}
 
 }

@@ -26,12 +26,20 @@ final class Run {
 
 	private final Sinks.Empty<Void> failure = Sinks.empty();
 
+	private final Experiment experiment;
+
 	private volatile boolean over;
 
-	private String code = "";
+	Run(Experiment experiment) {
+		this.experiment = experiment;
+	}
 
 	long id() {
 		return this.begin;
+	}
+
+	Experiment experiment() {
+		return this.experiment;
 	}
 
 	/**
@@ -46,13 +54,12 @@ final class Run {
 	}
 
 	/**
-	 * Run an experiment to its end, which is a verdict in any case.
+	 * Run the experiment to its end, which is a verdict in any case.
 	 */
-	void perform(Experiment experiment) {
-		this.code = experiment.code();
+	void perform() {
 		Verdict verdict;
 		try {
-			verdict = experiment.scenario().run(this);
+			verdict = this.experiment.scenario().run(this);
 		}
 		catch (Exception ex) {
 			verdict = new Verdict(Verdict.Outcome.FAILED, String.valueOf(ex.getMessage()), List.of());
@@ -66,7 +73,7 @@ final class Run {
 	 * Check that the page shows a task that is about to run.
 	 */
 	void requireShown(String task) {
-		if (!ShownCode.declares(this.code, task)) {
+		if (!ShownCode.declares(this.experiment.code(), task)) {
 			throw new IllegalStateException(
 					"The experiment does not show '%s', which it runs. Add the task in Experiments".formatted(task));
 		}

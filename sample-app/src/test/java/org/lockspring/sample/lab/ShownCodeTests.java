@@ -49,13 +49,13 @@ class ShownCodeTests {
 
 	@Test
 	void experimentCannotRunATaskThatItDoesNotShow() {
-		Run run = new Run();
-		run.perform(new Experiment("id", "Title", List.of(), ShownCode.of("count"), null, (same) -> {
+		Run run = new Run(new Experiment("id", "Title", List.of(), ShownCode.of("count"), null, (same) -> {
 			try (RunningInstance instance = new RunningInstance(same, new Lane("id", "Name"), Map.of())) {
 				instance.begin("lockWithLibrary", "key");
 			}
 			return new Verdict(Verdict.Outcome.SAFE, "Ran", List.of());
 		}));
+		run.perform();
 		assertThat(run.events().map(Event::text).blockLast()).contains("does not show 'lockWithLibrary'");
 	}
 
