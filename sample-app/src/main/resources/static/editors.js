@@ -28,8 +28,7 @@ class Editor {
 		this.#find('legend').textContent = title;
 		this.#find('input').value = name;
 		for (const button of this.element.querySelectorAll('button')) {
-			// The second half of a double click would hit the button that has replaced this one
-			button.addEventListener('click', (event) => event.detail > 1 || this.#perform(button.value));
+			button.addEventListener('click', () => this.#perform(button.value));
 		}
 		this.#show(null);
 	}

@@ -3,7 +3,7 @@ import { showComments } from './comments.js';
 import { showEditors } from './editors.js';
 import { showExperiments } from './experiments.js';
 import { watchLocks } from './locks.js';
-import { request, showProblem } from './page.js';
+import { ignoreRepeatedPresses, request, showProblem } from './page.js';
 
 async function start() {
 	try {
@@ -23,4 +23,5 @@ async function start() {
 	}
 }
 
+ignoreRepeatedPresses();
 start();

@@ -8,6 +8,21 @@ export function element(name, attributes, ...children) {
 	return created;
 }
 
+/**
+ * Makes a double click, or an Enter key that is held down, press a button only once. The repetition would hit what the
+ * first press has put there, such as Stop in place of Run.
+ */
+export function ignoreRepeatedPresses() {
+	const ignore = (event) => {
+		if (event.target.closest('button, input')) {
+			event.preventDefault();
+			event.stopPropagation();
+		}
+	};
+	addEventListener('click', (event) => event.detail > 1 && ignore(event), { capture: true });
+	addEventListener('keydown', (event) => event.repeat && event.key === 'Enter' && ignore(event), { capture: true });
+}
+
 /** Shows a problem of the whole page, or removes it if there is no text. */
 export function showProblem(text) {
 	const problem = document.getElementById('problem');
