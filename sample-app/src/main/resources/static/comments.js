@@ -1,27 +1,27 @@
 import { element, post } from './page.js';
 
-/** Lets the visitor send a comment twice, at the same time or after a failure, and shows both responses. */
+/** Lets the visitor send a comment twice, after a success or after a failure, and shows both responses. */
 export function showComments() {
 	const form = document.querySelector('#comments form');
 	const responses = document.querySelector('#comments .responses');
-	// A real double click would replace the responses before the visitor has read them
-	form.addEventListener('click', (event) => {
-		if (event.detail > 1) {
-			event.preventDefault();
-		}
-	});
 	form.addEventListener('submit', async (event) => {
 		event.preventDefault();
 		const comment = { text: form.elements.text.value };
-		responses.replaceChildren(...(event.submitter.value === 'twice')
-			? await Promise.all([send('First click', comment), send('Second click', comment)])
-			: [await send('First attempt', comment, true), await send('Retry', comment)]);
+		// As the same visitor, this press would be a duplicate of the previous one
+		const visitor = Math.random().toString(36).slice(2);
+		const fail = event.submitter.value === 'retry';
+		const [first, second] = fail ? ['First attempt', 'Retry'] : ['First click', 'Second click'];
+		// A late response to an earlier press goes to its own element, which is gone
+		const shown = element('div');
+		responses.replaceChildren(shown);
+		// One after the other: the second of two simultaneous requests may arrive first
+		shown.append(await send(first, comment, { visitor, fail }), await send(second, comment, { visitor }));
 	});
 }
 
-async function send(name, comment, fail = false) {
+async function send(name, comment, parameters) {
 	try {
-		const { id } = await post(`lab/comments?fail=${fail}`, comment);
+		const { id } = await post(`lab/comments?${new URLSearchParams(parameters)}`, comment);
 		return response('safe', `${name}: 200. Saved as comment ${id}.`);
 	}
 	catch (error) {

@@ -26,10 +26,12 @@ class Comments {
 		this.jdbc = jdbc;
 	}
 
-	// The key leaves out 'fail', so a retry equals the request that failed
+	// The key leaves out 'fail', so a retry equals the request that failed.
+	// The page makes up the visitor. With a login, the user is "#principal?.name"
 	@PostMapping("/lab/comments")
-	@RejectDuplicates(key = "#comment", busyMessage = "You have just sent this comment. Change it, or wait.")
-	public Saved add(@RequestBody Comment comment, @RequestParam(defaultValue = "false") boolean fail) {
+	@RejectDuplicates(key = "#comment", user = "#visitor", busyMessage = "You have just sent this comment.")
+	public Saved add(@RequestBody Comment comment, @RequestParam(defaultValue = "") String visitor,
+			@RequestParam(defaultValue = "false") boolean fail) {
 		if (fail) {
 			throw new ResponseStatusException(HttpStatus.INTERNAL_SERVER_ERROR, "The handler failed, as you asked.");
 		}
