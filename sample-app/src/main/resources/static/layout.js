@@ -19,7 +19,7 @@ export function layOut(allLanes, events, now, width) {
 	const wide = width >= NAMES_BESIDE;
 	const left = wide ? 24 + 7 * Math.max(...allLanes.map((lane) => lane.name.length)) : 0;
 	const laneHeight = wide ? 50 : 62;
-	const measured = events.filter((event) => event.kind === 'throughput');
+	const measured = events.filter((event) => ['throughput', 'average'].includes(event.kind));
 	const lanes = (measured.length === 0) ? allLanes
 		: allLanes.filter((lane) => events.some((event) => event.lane === lane.id && !measured.includes(event)));
 	const height = lanes.length * laneHeight + (measured.length > 0 ? CHART : 0);

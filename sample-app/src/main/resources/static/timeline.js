@@ -158,7 +158,7 @@ function drawGround(view, events) {
 	return [
 		...ticks.flatMap(({ x, seconds }) => [
 			line('grid', x, 0, x, view.height),
-			text('tick', Math.min(Math.max(x, 17), view.width - 17), view.height + 20, `${seconds.toFixed(2)} s`)
+			text('tick', Math.min(Math.max(x, 17), view.width - 22), view.height + 20, `${seconds.toFixed(2)} s`)
 		]),
 		...view.lanes.flatMap((lane) => [
 			line('lane', view.left, view.y(lane.id), view.width, view.y(lane.id)),
@@ -190,6 +190,9 @@ function drawMoment(view, event) {
 	if (event.kind === 'throughput') {
 		return [svgElement('circle', { cx: x, cy: view.chartY(event.value), r: 3 })];
 	}
+	if (event.kind === 'average') {
+		return [line('mean', view.x(event.since), view.chartY(event.value), x, view.chartY(event.value))];
+	}
 	const y = view.y(event.lane);
 	if (event.kind === 'read') {
 		return [svgElement('circle', { cx: x, cy: y, r: 4 })];
@@ -208,18 +211,20 @@ function drawMoment(view, event) {
 	];
 }
 
-/** Draws the throughput of each series as a line. */
+/** Draws the throughput of each series as a line, and names its average once that is known. */
 function drawChart(view) {
 	return [...new Set(view.measured.map((event) => event.series))].flatMap((series, index) => {
-		const points = view.measured.filter((event) => event.series === series);
+		const points = view.measured.filter((event) => event.series === series && event.kind === 'throughput');
+		const average = view.measured.find((event) => event.series === series && event.kind === 'average');
 		const values = points.map((event) => event.value);
 		return [
 			svgElement('polyline', {
 				class: `series series-${index}`,
 				points: points.map((event) => `${view.x(event.at)},${view.chartY(event.value)}`).join(' ')
 			}),
-			text('series-name', view.x((points[0].at + points.at(-1).at) / 2), view.chartY(Math.max(...values)) - 10,
-				`${series}: ${values.at(-1).toLocaleString('en')}/s`)
+			// The names begin at the edges, because on a phone they are wider than their series
+			text(`series-name ${index ? 'right' : ''}`, index ? view.width : view.left, view.chartY(Math.max(...values)) - 10,
+				average ? `${series}: ${average.value.toLocaleString('en')}/s` : series)
 		];
 	});
 }

@@ -1,6 +1,7 @@
 package org.lockspring.sample.lab;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 import org.lockspring.sample.lab.Verdict.Fact;
@@ -38,15 +39,15 @@ class HotKeyScenario {
 				RunningInstance off = this.instances.start(run, OFF, Map.of("lock.hand-over.enabled", false))) {
 			on.await("progress");
 			off.await("progress");
-			long with = measure(run, on, "hand-over on");
-			long without = measure(run, off, "hand-over off");
+			long with = measure(run, on, ON, "hand-over on");
+			long without = measure(run, off, OFF, "hand-over off");
 			return compare(with, without);
 		}
 	}
 
 	static Verdict compare(long with, long without) {
-		List<Fact> facts = List.of(new Fact("Callers per second, hand-over on", String.valueOf(with)),
-				new Fact("Callers per second, hand-over off", String.valueOf(without)));
+		List<Fact> facts = List.of(new Fact("Average callers per second, hand-over on", format(with)),
+				new Fact("Average callers per second, hand-over off", format(without)));
 		if (with == 0 || without == 0) {
 			return new Verdict(Outcome.FAILED,
 					"An instance had no throughput, so there is nothing to compare. Run it again when this machine "
@@ -59,15 +60,28 @@ class HotKeyScenario {
 				facts);
 	}
 
-	private static long measure(Run run, RunningInstance instance, String series) {
+	/**
+	 * Measure the average rate, and publish it, so that the chart has the verdict's
+	 * number.
+	 */
+	private static long measure(Run run, RunningInstance instance, Lane lane, String series) {
 		instance.begin(CALLERS, "count", series);
 		List<Event> values = run.await((event) -> series.equals(event.details().get("series")), MEASUREMENTS);
 		instance.goOn();
-		return Math.round(values.stream()
+		long average = Math.round(values.stream()
 			.skip(WARM_UP)
 			.mapToLong((event) -> Long.parseLong(String.valueOf(event.details().get("value"))))
 			.average()
 			.orElseThrow());
+		run.publish("average", lane.id(),
+				"%s callers per second held the lock on average, after the warm-up".formatted(format(average)),
+				Map.of("series", series, "value", average, "since", values.get(WARM_UP).at()));
+		return average;
+	}
+
+	/** As the chart writes it. */
+	private static String format(long rate) {
+		return String.format(Locale.ENGLISH, "%,d", rate);
 	}
 
 }
