@@ -59,8 +59,39 @@ final class Browser implements AutoCloseable {
 		this.driver.get(url);
 	}
 
+	void reload() {
+		this.driver.navigate().refresh();
+	}
+
+	void goBack() {
+		this.driver.navigate().back();
+	}
+
 	void click(String selector) {
 		find(selector).click();
+	}
+
+	/**
+	 * Send the second half of a double click, however long ago the first one was.
+	 */
+	void clickAgain(String selector) {
+		List<Number> middle = run("""
+				arguments[0].scrollIntoView({ block: 'center' });
+				const { x, y, width, height } = arguments[0].getBoundingClientRect();
+				return [x + width / 2, y + height / 2];
+				""", find(selector));
+		for (String type : List.of("mousePressed", "mouseReleased")) {
+			this.driver.executeCdpCommand("Input.dispatchMouseEvent",
+					Map.of("type", type, "x", middle.get(0), "y", middle.get(1), "button", "left", "clickCount", 2));
+		}
+	}
+
+	/**
+	 * Send what a keyboard repeats while its Enter key is held down.
+	 */
+	void repeatEnter() {
+		this.driver.executeCdpCommand("Input.dispatchKeyEvent", Map.of("type", "keyDown", "key", "Enter", "text", "\r",
+				"windowsVirtualKeyCode", 13, "autoRepeat", true));
 	}
 
 	/**
@@ -120,7 +151,7 @@ final class Browser implements AutoCloseable {
 				"""
 						return [...document.querySelectorAll('body *')]
 							.filter((element) => element.getBoundingClientRect().right > document.documentElement.clientWidth + 1)
-							.filter((element) => !element.parentElement.closest('.scroll, svg'))
+							.filter((element) => !element.parentElement.closest('svg'))
 							.map((element) => element.outerHTML.slice(0, 200));
 						""");
 	}

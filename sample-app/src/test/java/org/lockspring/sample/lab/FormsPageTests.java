@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockHolder;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
@@ -95,11 +96,31 @@ class FormsPageTests {
 	}
 
 	@Test
-	void doubleClickSavesOneComment() {
-		assertThat(send("twice", MARKUP)).satisfiesExactlyInAnyOrder(
-				(response) -> assertThat(response).contains("200. Saved as comment"),
-				(response) -> assertThat(response).contains("409. You have just sent this comment."));
+	void firstClickIsSavedEvenIfRequestsOvertakeEachOther() {
+		browser.run("""
+				const send = window.fetch;
+				const underWay = [];
+				window.fetch = (path, options) => !options ? send(path) : new Promise((resolve) => {
+					underWay.unshift(() => send(path, options).then(resolve));
+					setTimeout(async () => {
+						for (const deliver of underWay.splice(0)) {
+							await deliver();
+						}
+					});
+				});
+				""");
+		assertThat(send("twice", MARKUP)).satisfiesExactly(
+				(response) -> assertThat(response).startsWith("First click: 200. Saved as comment"),
+				(response) -> assertThat(response).startsWith("Second click: 409. You have just sent this comment."));
 		assertThat(comments()).containsExactly(MARKUP);
+	}
+
+	@Test
+	void buttonsRefuseNeitherEachOtherNorThemselves() {
+		for (String button : List.of("twice", "retry", "retry", "twice", "twice")) {
+			send(button, "The same");
+		}
+		assertThat(comments()).hasSize(5);
 	}
 
 	@Test
@@ -219,6 +240,27 @@ class FormsPageTests {
 		assertThat(browser.findTooWide()).isEmpty();
 		assertThat(browser.<Boolean>run("return document.documentElement.scrollWidth <= innerWidth")).isTrue();
 		assertThat(browser.findBarriers()).isEmpty();
+	}
+
+	@ParameterizedTest
+	@ValueSource(ints = { 360, 700 })
+	void keyOfASubmissionLeavesRoomForTheOtherColumns(int width) {
+		browser.imitate(width, "light");
+		// The table keeps the first response that has the lock, which ends soon
+		browser.run("""
+				const send = window.fetch;
+				let locks = '';
+				window.fetch = async (path, options) => {
+					if (path !== 'actuator/locks') {
+						return send(path, options);
+					}
+					locks = locks.includes('submission:') ? locks : await (await send(path)).text();
+					return new Response(locks);
+				};
+				""");
+		send("twice", "On " + width + " pixels");
+		awaitText("#locks tbody", "submission:");
+		assertThat(browser.findTooWide()).isEmpty();
 	}
 
 	private static List<String> send(String button, String comment) {

@@ -5,12 +5,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -20,13 +20,16 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.lockspring.sample.embedded.FreePort;
 import org.openqa.selenium.Keys;
+import org.openqa.selenium.NoSuchElementException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
+import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
@@ -50,6 +53,8 @@ class LaboratoryPageTests {
 
 	private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+	private static final String ENDLESS = "endless";
+
 	@TempDir
 	private static Path directory;
 
@@ -59,6 +64,9 @@ class LaboratoryPageTests {
 
 	@Autowired
 	private List<Experiment> experiments;
+
+	@Autowired
+	private Laboratory laboratory;
 
 	@Autowired
 	private JdbcClient jdbc;
@@ -80,6 +88,12 @@ class LaboratoryPageTests {
 		await().atMost(PATIENCE).until(() -> !browser.texts("#pauses .experiment").isEmpty());
 	}
 
+	@AfterEach
+	void stopTheRun() {
+		this.laboratory.close();
+		await().atMost(PATIENCE).until(() -> browser.texts(".experiment.running").isEmpty());
+	}
+
 	@AfterAll
 	static void closeBrowser() {
 		if (browser != null) {
@@ -95,13 +109,15 @@ class LaboratoryPageTests {
 	Stream<DynamicTest> everyExperimentOnEveryDevice() {
 		return Stream.of(
 				this.experiments.stream()
-					.filter((experiment) -> experiment.unavailable() == null)
+					.filter((experiment) -> experiment.unavailable() == null && !experiment.id().equals(ENDLESS))
 					.map((experiment) -> DynamicTest.dynamicTest(experiment.id(), () -> runAndCheck(experiment))),
 				Stream.of(1280, 360)
 					.flatMap((width) -> Stream.of("light", "dark")
 						.map((theme) -> DynamicTest.dynamicTest(width + " pixels, " + theme,
 								() -> checkAppearance(width, theme)))),
-				Stream.of(DynamicTest.dynamicTest("keyboard", this::checkKeyboard),
+				Stream.of(DynamicTest.dynamicTest("ends of the orphaned locks", this::checkOrphanedLocks),
+						DynamicTest.dynamicTest("rates of the chart", this::checkRates),
+						DynamicTest.dynamicTest("keyboard", this::checkKeyboard),
 						DynamicTest.dynamicTest("pictures", this::takePictures)))
 			.flatMap((tests) -> tests);
 	}
@@ -191,6 +207,29 @@ class LaboratoryPageTests {
 	}
 
 	/**
+	 * Each client leaves one lock, and Redis tells how it has ended.
+	 */
+	private void checkOrphanedLocks() {
+		List<String> events = browser.run("""
+				return [...document.querySelectorAll('#lost-reply .events tbody tr')]
+					.map(({ cells }) => `${cells[1].textContent}: ${cells[2].textContent}`);
+				""");
+		assertThat(events).filteredOn((event) -> event.startsWith("Naive client: Redis"))
+			.containsExactly("Naive client: Redis has locked the key, and the reply gets lost",
+					"Naive client: Redis lets the lock expire");
+		assertThat(events).filteredOn((event) -> event.startsWith("This library: Redis"))
+			.containsExactly("This library: Redis has locked the key, and the reply gets lost",
+					"This library: Redis deletes the lock, as the client has asked");
+		assertThat(events).anyMatch((event) -> event.startsWith("This library: Gets no lock"));
+	}
+
+	private void checkRates() {
+		List<String> rates = browser.texts("#hot-key .verdict dd");
+		assertThat(browser.texts("#hot-key .series-name")).containsExactly("hand-over on: " + rates.get(0) + "/s",
+				"hand-over off: " + rates.get(1) + "/s");
+	}
+
+	/**
 	 * The arrow keys go through the picture, and the page describes each event.
 	 */
 	private void checkKeyboard() {
@@ -232,17 +271,70 @@ class LaboratoryPageTests {
 	}
 
 	@Test
-	void anotherRunIsExplained() {
-		Object id = client.post()
-			.uri("/lab/runs")
-			.body(Map.of("experiment", this.experiments.get(0).id()))
-			.retrieve()
-			.body(Map.class)
-			.get("id");
+	void reloadedPageShowsTheRun() {
+		startEndlessRun();
+		browser.reload();
+		stopEndlessRun();
+	}
+
+	@Test
+	void pageShowsTheRunAfterTheVisitorComesBack(@LocalServerPort int port) {
+		startEndlessRun();
+		browser.open("http://localhost:" + port + "/icon.svg");
+		browser.goBack();
+		stopEndlessRun();
+	}
+
+	@Test
+	void pageShowsARunThatBeganWhileTheVisitorWasAway(@LocalServerPort int port) {
+		browser.open("http://localhost:" + port + "/icon.svg");
+		this.laboratory.start(ENDLESS);
+		browser.goBack();
+		stopEndlessRun();
+	}
+
+	@Test
+	void refusedStartShowsTheRunOfAnotherPage() {
+		this.laboratory.start(ENDLESS);
 		browser.click("#pause-correctness button");
+		awaitText("#pause-correctness .progress", "Another experiment");
+		awaitText("button:focus", "Stop");
+		stopEndlessRun();
+		assertThat(browser.text("#pause-correctness .progress")).isEmpty();
+		assertThat(browser.attribute("#pause-correctness button", "disabled")).isNull();
+	}
+
+	@Test
+	void doubleClickDoesNotStopTheRun() {
+		startEndlessRun();
+		browser.clickAgain("#endless button");
+		assertThat(browser.text("#endless .progress")).startsWith("Starting two instances");
+	}
+
+	@Test
+	void heldEnterKeyDoesNotStopTheRun() {
+		startEndlessRun();
+		browser.repeatEnter();
+		assertThat(browser.text("#endless .progress")).startsWith("Starting two instances");
+		browser.press(Keys.ENTER);
+		awaitText("#endless .verdict", "You have stopped the experiment");
+	}
+
+	private static void startEndlessRun() {
+		browser.click("#endless button");
+		awaitText("#endless .progress", "Starting two instances");
+	}
+
+	private static void stopEndlessRun() {
+		awaitText("#endless button", "Stop");
+		browser.click("#endless button");
+		awaitText("#endless .verdict", "You have stopped the experiment");
+	}
+
+	private static void awaitText(String selector, String start) {
 		await().atMost(PATIENCE)
-			.until(() -> browser.text("#pause-correctness .progress").startsWith("Another experiment"));
-		client.delete().uri("/lab/runs/{id}", id).retrieve().toBodilessEntity();
+			.ignoreException(NoSuchElementException.class)
+			.untilAsserted(() -> assertThat(browser.text(selector)).startsWith(start));
 	}
 
 	@Test
@@ -261,6 +353,22 @@ class LaboratoryPageTests {
 		await().atMost(PATIENCE).until(() -> browser.text("#problem").startsWith("The application does not answer"));
 		browser.disconnect(false);
 		await().atMost(PATIENCE).until(() -> !browser.isVisible("#problem"));
+	}
+
+	@TestConfiguration(proxyBeanMethods = false)
+	static class EndlessExperiment {
+
+		/** Starts no process, and cannot end before a test has looked at it. */
+		@Bean
+		Experiment endless() {
+			return new Experiment(ENDLESS, "Nothing happens", List.of(), "", null, (run) -> {
+				run.begin(new Lane("worker-1", "Instance 1"));
+				while (true) {
+					run.sleep(PATIENCE);
+				}
+			});
+		}
+
 	}
 
 }
