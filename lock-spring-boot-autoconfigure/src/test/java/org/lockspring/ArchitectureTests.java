@@ -110,6 +110,7 @@ class ArchitectureTests {
 			Map.entry(List.of("org.testcontainers..", "org.springframework.test.."), Set.of()),
 			Map.entry(List.of("io.micrometer.common..", "io.micrometer.observation.."), Set.of("observation")),
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
+			Map.entry(List.of("io.micrometer.core.."), Set.of("actuate")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
 					Set.of("web")),
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate", "messaging")),
@@ -131,7 +132,7 @@ class ArchitectureTests {
 	 * The methods that log an event: something that has happened to a call, a lease or a
 	 * server, and that no declaration could make right.
 	 */
-	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedKeys#timedOut", "CacheRepair#apply",
+	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedLocks#add", "CacheRepair#apply",
 			"Campaign#awaitDecision", "FactoryConnections#accept", "FenceClaim#requireAccepted",
 			"FencedR2dbcTransactionManager#abandon", "LeaseLoss#publish", "LeaderElection#failed",
 			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
@@ -458,14 +459,14 @@ class ArchitectureTests {
 	}
 
 	/**
-	 * An entry tells people since when a lock is held, a turn only saves work, and the
-	 * date in a key follows the wall clock.
+	 * An entry tells people since when a lock is held or blocked, a turn only saves work,
+	 * and the date in a key follows the wall clock.
 	 */
 	private static DescribedPredicate<JavaClass> needAnExactTime() {
 		return DescribedPredicate.describe("would be harmed by a wrong time",
 				(type) -> !Set
 					.of("LockHolder", "Owners", "CleanupTurn", "WitnessRows", "ChangedKeyCheck", "MemoryLockBackend",
-							"MemoryRunStore")
+							"MemoryRunStore", "Blockage")
 					.contains(type.getSimpleName()));
 	}
 

@@ -145,7 +145,8 @@ class BlockedKeyTests {
 			for (String key : keys) {
 				assertThat(log.lines().filter((line) -> line.contains("WARN") && line.contains(key))).singleElement()
 					.asString()
-					.contains("is blocked", "terminate-stale-transactions=true");
+					.contains("is blocked",
+							(this.engine != null) ? "terminate-stale-transactions=true" : "ABORT_SESSION");
 			}
 
 			// On H2, the database's own limit would end the wait

@@ -111,6 +111,16 @@ abstract class InnoDbDialect extends SqlDialect {
 				"innodb_flush_log_at_trx_commit " + flush, "SET GLOBAL innodb_flush_log_at_trx_commit = 1");
 	}
 
+	/** MariaDB lists no granted locks, and MySQL only with its performance schema. */
+	@Override
+	OpenTransactions openTransactions() {
+		return new OpenTransactions(
+				"SELECT id, command, time, trx_started, host, db FROM information_schema.innodb_trx "
+						+ "JOIN information_schema.processlist ON id = trx_mysql_thread_id "
+						+ "WHERE trx_lock_structs > 0 ORDER BY command = 'Sleep' DESC, time DESC",
+				"KILL <id>");
+	}
+
 	@Override
 	List<Doubt> doubts(SqlSession session) {
 		return Lookalike.doubts(session.query("SHOW VARIABLES WHERE Variable_name IN ('version', 'version_comment', "

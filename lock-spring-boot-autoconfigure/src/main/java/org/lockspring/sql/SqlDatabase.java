@@ -124,6 +124,17 @@ public final class SqlDatabase {
 	}
 
 	/**
+	 * Return what to do about a transaction that keeps a row locked.
+	 * @param table the default name of the row's table
+	 * @return a sentence, with this database's statements if they are known
+	 */
+	public String blockerRemedy(String table) {
+		OpenTransactions open = this.dialect.openTransactions();
+		return (open != null) ? open.advice(this.tables.rename(table))
+				: "Look for the longest idle session with a lock on " + this.tables.rename(table) + ", and end it";
+	}
+
+	/**
 	 * Prepare a statement for a driver.
 	 * @param sql a statement in the syntax of {@link SqlText}
 	 * @param parameters its parameters and numbers. A missing parameter is NULL, and a

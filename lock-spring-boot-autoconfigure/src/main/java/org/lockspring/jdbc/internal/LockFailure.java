@@ -96,6 +96,9 @@ public final class LockFailure {
 		String advice = (ex instanceof RowBlockedException)
 				? "End the transaction that has locked its row in the table " + table
 				: "Check spring.datasource.* and the server";
+		if (ex instanceof RowBlockedException && database != null) {
+			advice += ". " + database.blockerRemedy("lock_entry");
+		}
 		if (ex instanceof CannotGetJdbcConnectionException) {
 			advice += ". If it accepts connections, limit the wait for silent ones: on a Druid pool, a shared "
 					+ "pool or a @LockDataSource, set PostgreSQL's loginTimeout and the pool's validation timeout";

@@ -5,8 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.IsolationLevel;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
@@ -137,6 +139,27 @@ final class FenceRow {
 
 	private LockUnavailableException staleSnapshot() {
 		return new ReactiveConflictException(this.claim.resource(), null);
+	}
+
+	/**
+	 * Return whether a claim that has timed out would still wait for the same
+	 * transaction. Repeats it in a transaction that is rolled back.
+	 */
+	Mono<Boolean> isBlocked() {
+		// The claim would keep a longer lock_timeout of the application
+		Mono<?> limit = BuiltInDialects.isPostgreSql(this.session.database().dialect())
+				? this.session.query(SqlText.SET_WAIT_LIMIT, Map.of("value", R2dbcSession.millis(this.timeout)))
+				: Mono.empty();
+		// After a newer commit, it is a healthy holder that has the row
+		Mono<Boolean> repeated = limit.then(seen())
+			.filter((rows) -> rows.stream().noneMatch((row) -> row.number(0) > this.claim.token().value()))
+			.flatMap((rows) -> claim(Occasion.BEGINNING))
+			.onErrorComplete(StaleFencingTokenException.class)
+			.thenReturn(false)
+			.onErrorReturn((ex) -> this.session.classify(ex) == SqlError.BLOCKED, true);
+		Connection connection = this.session.connection();
+		return Mono.usingWhen(Mono.from(connection.beginTransaction()).thenReturn(connection), (begun) -> repeated,
+				Connection::rollbackTransaction);
 	}
 
 	/** Return whether the transaction sees the claim, without locking its row. */

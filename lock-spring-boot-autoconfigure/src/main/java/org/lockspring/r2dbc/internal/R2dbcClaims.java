@@ -2,10 +2,12 @@ package org.lockspring.r2dbc.internal;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.R2dbcException;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockUnavailableException;
@@ -14,10 +16,14 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlError;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.sql.internal.Housekeeping;
 import org.lockspring.sql.internal.TableCleanup;
 import reactor.core.publisher.Mono;
+
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.r2dbc.connection.lookup.AbstractRoutingConnectionFactory;
 
 /** Sends the claims of one guard, and explains their failures. */
 public final class R2dbcClaims {
@@ -27,6 +33,8 @@ public final class R2dbcClaims {
 	private final Duration claimTimeout;
 
 	private final R2dbcDatabases databases;
+
+	private final BlockedClaims blocked;
 
 	private final TableCleanup oldRows;
 
@@ -40,6 +48,8 @@ public final class R2dbcClaims {
 		this.namespace = namespace;
 		this.claimTimeout = claimTimeout;
 		this.databases = new R2dbcDatabases(connectionFactory, tables);
+		this.blocked = new BlockedClaims(this.databases,
+				!(connectionFactory instanceof AbstractRoutingConnectionFactory));
 		this.oldRows = TableCleanup.ofFence(tables);
 		this.housekeeping = new Housekeeping(
 				() -> this.oldRows.run(() -> new CleanupSession(this.databases, claimTimeout)
@@ -51,9 +61,15 @@ public final class R2dbcClaims {
 		this.namespace = local.namespace;
 		this.claimTimeout = local.claimTimeout;
 		this.databases = local.databases;
+		this.blocked = local.blocked;
 		this.oldRows = local.oldRows;
 		this.housekeeping = local.housekeeping;
 		this.senders = this;
+	}
+
+	/** Let the application's endpoint and health see the blocked keys. */
+	public void join(BeanFactory beanFactory) {
+		this.blocked.join(beanFactory);
 	}
 
 	public R2dbcClaims forSenders() {
@@ -89,8 +105,9 @@ public final class R2dbcClaims {
 	}
 
 	Mono<Void> claimAndCommit(String resource, FencingToken token) {
-		return withConnection(resource, (connection) -> row(connection, resource, token).claim(Occasion.FIRST)
-			.then(session(connection).commit()));
+		return claimOnNewConnection(resource, token,
+				(connection) -> row(connection, resource, token).claim(Occasion.FIRST)
+					.then(session(connection).commit()));
 	}
 
 	/**
@@ -98,8 +115,27 @@ public final class R2dbcClaims {
 	 * the snapshot lacks the previous claim.
 	 */
 	Mono<Void> claimBeside(Connection snapshot, String resource, FencingToken token) {
-		return withConnection(resource,
+		return claimOnNewConnection(resource, token,
 				(connection) -> row(connection, resource, token).claimBeside(row(snapshot, resource, token)));
+	}
+
+	private Mono<Void> claimOnNewConnection(String resource, FencingToken token,
+			Function<Connection, Mono<Void>> statements) {
+		return withConnection(resource,
+				(connection) -> noted(connection, resource, token, statements.apply(connection)))
+			.doOnError((ex) -> ex.getCause() instanceof TimeoutException, (ex) -> timedOut(resource, token));
+	}
+
+	/** Note whether a claim gets its row, or the database ends its wait. */
+	Mono<Void> noted(Connection connection, String resource, FencingToken token, Mono<Void> claim) {
+		return claim.doOnSuccess((done) -> this.blocked.claimed(resource))
+			.doOnError((ex) -> ex instanceof R2dbcException && session(connection).classify(ex) == SqlError.BLOCKED,
+					(ex) -> timedOut(resource, token));
+	}
+
+	/** Find out in the background whether an open transaction has blocked a claim. */
+	void timedOut(String resource, FencingToken token) {
+		this.blocked.timedOut(new FenceClaim(resource, token, this.namespace, equals(this.senders)));
 	}
 
 	/**

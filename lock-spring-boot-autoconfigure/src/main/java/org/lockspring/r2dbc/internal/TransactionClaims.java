@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
@@ -95,8 +96,7 @@ public final class TransactionClaims {
 
 	/**
 	 * Claim the tokens of the leases under which the transaction begins.
-	 * @return fails with a {@link java.util.concurrent.TimeoutException} if a claim is
-	 * still running
+	 * @return fails with a {@link TimeoutException} if a claim is still running
 	 */
 	public Mono<Void> begin(List<LockLease> held) {
 		held.forEach(this::reliesOn);
@@ -108,7 +108,13 @@ public final class TransactionClaims {
 			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, claimFirst(lease))))
 			.then(Mono.defer(() -> this.plan.learn(this::session))));
 		// A statement cannot limit its own wait for the table, or for the network
-		return this.plan.unclaimedLock().isPresent() ? this.claims.limit(begun, this.leases.size()) : begun;
+		return this.plan.unclaimedLock().isEmpty() ? begun
+				: this.claims.limit(begun, this.leases.size())
+					.doOnError(TimeoutException.class, (ex) -> held.stream()
+						// The check would wait for a row that this transaction has locked
+						// itself
+						.filter((lease) -> lease.mode() == LockMode.CORRECTNESS && !this.rows.containsKey(lease.name()))
+						.forEach((lease) -> this.claims.of(lease).timedOut(lease.name(), token(lease))));
 	}
 
 	/** Note a lease whose known loss prevents the commit, although it has no token. */
@@ -255,7 +261,8 @@ public final class TransactionClaims {
 		if (occasion == Occasion.SOLE || occasion == Occasion.ENTERING || occasion == Occasion.RESTORING) {
 			this.uncommitted.add(lease.name());
 		}
-		return watched(Mono.defer(() -> row(lease).claim(occasion)))
+		return watched(Mono.defer(() -> this.claims.of(lease)
+			.noted(this.connection.get(), lease.name(), token(lease), row(lease).claim(occasion))))
 			.doOnSuccess((done) -> this.rows.put(lease.name(), lease))
 			// An error releases only the rows that were locked after the last savepoint
 			.onErrorComplete((ex) -> isAborted(ex) && precedesSavepoint(lease) && holds(lease));

@@ -1,24 +1,24 @@
 package org.lockspring.jdbc.internal.fence;
 
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
 import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.jdbc.internal.Routing;
+import org.lockspring.sql.internal.Blockage;
+import org.lockspring.sql.internal.BlockedLocks;
 import org.lockspring.sql.internal.FenceClaim;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
 
 /**
@@ -32,17 +32,20 @@ final class BlockedKeys {
 
 	private static final Duration POLL = Duration.ofMillis(200);
 
-	/** Without further callers, nobody learns that a key is free again. */
-	private static final Duration MEMORY = Duration.ofHours(1);
-
-	private static final int MAX_NAMED = 10;
-
 	private final DataSource dataSource;
 
-	private final Map<Key, Blockage> blocked = new ConcurrentHashMap<>();
+	/** Asks a database whether a claim would still wait. */
+	private final BiPredicate<DataSource, FenceClaim> staysBlocked;
 
-	BlockedKeys(DataSource dataSource) {
+	private volatile BlockedLocks locks = new BlockedLocks();
+
+	BlockedKeys(DataSource dataSource, BiPredicate<DataSource, FenceClaim> staysBlocked) {
 		this.dataSource = dataSource;
+		this.staysBlocked = staysBlocked;
+	}
+
+	void join(BeanFactory beanFactory) {
+		this.locks = BlockedLocks.in(beanFactory);
 	}
 
 	/**
@@ -52,24 +55,20 @@ final class BlockedKeys {
 	 * transaction, if that was before the claim's own timeout
 	 */
 	void timedOut(List<FenceClaim> claims, DataAccessException cause, @Nullable Duration serverLimit, String remedy) {
-		this.blocked.values().removeIf((blockage) -> blockage.forgotten.hasPassed());
-		boolean known = true;
-		for (FenceClaim claim : claims) {
-			known &= this.blocked.putIfAbsent(key(claim), new Blockage(cause, serverLimit)) != null;
-		}
-		if (!known) {
-			logger.warn("Lock %s is blocked by an open transaction, and its callers fail until that ends. %s"
-				.formatted(describeAny(claims, LockRequest::describe), remedy));
-		}
+		DataSource target = onlyDatabase();
+		this.locks.add(database(), claims.stream().map((claim) -> new Row(claim, target, cause, serverLimit)).toList(),
+				remedy);
 	}
 
-	/** Name the resources of which one is meant. */
-	static String describeAny(List<FenceClaim> claims, UnaryOperator<String> name) {
-		return claims.stream()
-			.limit(MAX_NAMED)
-			.map((claim) -> name.apply(claim.resource()))
-			.collect(Collectors.joining(" or ", "",
-					(claims.size() > MAX_NAMED) ? " or one of " + (claims.size() - MAX_NAMED) + " more" : ""));
+	/** Return the caller's database; {@code null} if another thread could get another. */
+	private @Nullable DataSource onlyDatabase() {
+		try {
+			DataSource target = Routing.target(this.dataSource);
+			return Routing.isPossible(target) ? null : target;
+		}
+		catch (SQLException ex) {
+			return null;
+		}
 	}
 
 	boolean contains(FenceClaim claim) {
@@ -77,8 +76,8 @@ final class BlockedKeys {
 	}
 
 	void claimed(FenceClaim claim) {
-		if (!this.blocked.isEmpty() && this.blocked.remove(key(claim)) != null) {
-			logger.info("Lock %s is no longer blocked".formatted(LockRequest.describe(claim.resource())));
+		if (!this.locks.isEmpty()) {
+			this.locks.claimed(database(), claim.resource());
 		}
 	}
 
@@ -88,7 +87,7 @@ final class BlockedKeys {
 	 * @throws DataAccessException as the claim would, if the time has elapsed
 	 */
 	void await(FenceClaim claim, Duration timeout, BooleanSupplier isBlocked) {
-		Blockage blockage = find(claim);
+		Row blockage = find(claim);
 		if (blockage != null && !blockage.await(timeout, isBlocked)) {
 			throw blockage.cause;
 		}
@@ -100,7 +99,7 @@ final class BlockedKeys {
 	 * @return {@code false} if the time has elapsed
 	 */
 	boolean awaitBeforeBegin(FenceClaim claim, Duration timeout, BooleanSupplier isBlocked) {
-		Blockage blockage = find(claim);
+		Row blockage = find(claim);
 		if (blockage == null) {
 			return true;
 		}
@@ -112,25 +111,25 @@ final class BlockedKeys {
 
 	/** Fail a claim that has used up its time before its transaction began. */
 	void requireTime(FenceClaim claim) {
-		Blockage blockage = find(claim);
+		Row blockage = find(claim);
 		if (blockage != null && claim.token().equals(blockage.exhausted.getAndSet(null))) {
 			throw blockage.cause;
 		}
 	}
 
-	private @Nullable Blockage find(FenceClaim claim) {
-		return this.blocked.isEmpty() ? null : this.blocked.get(key(claim));
+	private @Nullable Row find(FenceClaim claim) {
+		return this.locks.isEmpty() ? null : (Row) this.locks.find(database(), claim.resource());
 	}
 
-	private Key key(FenceClaim claim) {
-		return new Key(Routing.hasRoute(this.dataSource) ? Routing.innermost(this.dataSource) : this.dataSource,
-				claim.resource());
+	private Object database() {
+		return List.of(this, Routing.hasRoute(this.dataSource) ? Routing.innermost(this.dataSource) : this.dataSource);
 	}
 
-	private record Key(DataSource database, String resource) {
-	}
+	private final class Row extends Blockage {
 
-	private static final class Blockage {
+		private final FenceClaim claim;
+
+		private final @Nullable DataSource target;
 
 		private final DataAccessException cause;
 
@@ -138,18 +137,27 @@ final class BlockedKeys {
 
 		private final AtomicReference<@Nullable FencingToken> exhausted = new AtomicReference<>();
 
-		private volatile ClaimDeadline forgotten = ClaimDeadline.after(MEMORY);
-
-		Blockage(DataAccessException cause, @Nullable Duration serverLimit) {
+		Row(FenceClaim claim, @Nullable DataSource target, DataAccessException cause, @Nullable Duration serverLimit) {
+			super(logger, claim.resource());
+			this.claim = claim;
+			this.target = target;
 			this.cause = cause;
 			this.serverLimit = serverLimit;
 		}
 
+		@Override
+		protected State check() {
+			if (this.target == null) {
+				return State.UNKNOWN;
+			}
+			return BlockedKeys.this.staysBlocked.test(this.target, this.claim) ? State.BLOCKED : State.FREE;
+		}
+
 		boolean await(Duration timeout, BooleanSupplier isBlocked) {
-			this.forgotten = ClaimDeadline.after(MEMORY);
 			ClaimDeadline deadline = ClaimDeadline.after(timeout);
 			try {
 				while (isBlocked.getAsBoolean()) {
+					seen();
 					if (deadline.hasPassed()) {
 						return false;
 					}

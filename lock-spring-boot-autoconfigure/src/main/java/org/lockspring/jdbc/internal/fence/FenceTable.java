@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
+import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.jdbc.internal.DriverSetting;
 import org.lockspring.jdbc.internal.JdbcSession;
@@ -21,6 +22,7 @@ import org.lockspring.sql.internal.FenceClaim;
 
 import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.dao.DataIntegrityViolationException;
+import org.springframework.dao.QueryTimeoutException;
 
 /**
  * Makes {@linkplain FenceClaim claims} on the connections of one session.
@@ -77,6 +79,31 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 					|| this.session.update("{fence_try_insert}", row) == 0;
 		}
 		catch (RowBlockedException ex) {
+			return true;
+		}
+	}
+
+	/**
+	 * Return whether a claim that has timed out would still wait for the same
+	 * transaction. Needs auto-commit, and may repeat the claim, because no query shows a
+	 * gap lock.
+	 */
+	boolean staysBlocked(FenceClaim claim) {
+		try {
+			// After a newer commit, it is a healthy holder that has the row
+			if (hasNewer(claim)) {
+				return false;
+			}
+			if (isBlocked(claim)) {
+				return true;
+			}
+			claim(claim, true);
+			return false;
+		}
+		catch (StaleFencingTokenException ex) {
+			return false;
+		}
+		catch (QueryTimeoutException | RowBlockedException ex) {
 			return true;
 		}
 	}

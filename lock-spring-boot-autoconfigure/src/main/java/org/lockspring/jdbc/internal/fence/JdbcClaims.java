@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -26,10 +27,14 @@ import org.lockspring.jdbc.internal.RowBlockedException;
 import org.lockspring.jdbc.internal.TableKind;
 import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlDatabase;
+import org.lockspring.sql.SqlTrait;
+import org.lockspring.sql.internal.BlockedLocks;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.ClaimWait;
 import org.lockspring.transaction.internal.Claimant;
 
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.util.function.SingletonSupplier;
@@ -37,8 +42,8 @@ import org.springframework.util.function.SingletonSupplier;
 /** Sends the claims of one guard, and explains their failures. */
 public final class JdbcClaims {
 
-	private static final String REMEDY = "On PostgreSQL, MySQL and MariaDB, set " + TerminationSettings.PROPERTY
-			+ "=true to end the transactions of stalled holders. Otherwise, end it in the database";
+	/** The shortest timeout that drivers have. */
+	private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(1);
 
 	/** A driver's timer may fire slightly early. */
 	private static final Duration TIMER_PRECISION = Duration.ofMillis(100);
@@ -72,7 +77,13 @@ public final class JdbcClaims {
 		this.autoCommit = autoCommit;
 		this.reporter = reporter;
 		this.table = SingletonSupplier.of(() -> table(dataSource));
-		this.blocked = new BlockedKeys(dataSource);
+		this.blocked = new BlockedKeys(dataSource, (target, claim) -> autoCommit.on(target)
+			.call((session) -> table(session).withTimeout(CHECK_TIMEOUT).staysBlocked(claim)));
+	}
+
+	/** Let the application's endpoint and health see the blocked keys. */
+	public void join(BeanFactory beanFactory) {
+		this.blocked.join(beanFactory);
 	}
 
 	/** Begin to end stale transactions. */
@@ -110,7 +121,7 @@ public final class JdbcClaims {
 			throw blocked(List.of(claim), ex, null);
 		}
 		catch (DataAccessException ex) {
-			throw LockFailure.isConcurrent(ex) ? timedOut(List.of(claim), ex)
+			throw LockFailure.isConcurrent(ex) ? timedOut(List.of(claim), ex, remedy(table(), claim, ex))
 					: new LockUnavailableException("The fencing guard cannot claim '%s' in its database: %s"
 						.formatted(claim.resource(), ex.getMessage()), ex, true);
 		}
@@ -215,7 +226,7 @@ public final class JdbcClaims {
 			use(found, () -> found.claim(claim, false));
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
-			throw timedOut(List.of(claim), ex);
+			throw timedOut(List.of(claim), ex, remedy(found, claim, ex));
 		}
 	}
 
@@ -269,22 +280,39 @@ public final class JdbcClaims {
 		}
 	}
 
-	private LockUnavailableException timedOut(List<FenceClaim> claims, DataAccessException cause) {
+	private LockUnavailableException timedOut(List<FenceClaim> claims, DataAccessException cause, String remedy) {
+		String names = BlockedLocks.describeAny(claims.stream().map(FenceClaim::resource).toList(), "'%s'"::formatted);
 		return new LockUnavailableException(
-				("%s could not be claimed within %d ms: an earlier holder's transaction is still open. If it has "
-						+ "stalled, set " + TerminationSettings.PROPERTY
-						+ "=true, or the database's timeout for idle transactions (PostgreSQL: "
-						+ "idle_in_transaction_session_timeout). Less often, it waits for this call's HTTP response: "
-						+ "then send the request outside of the transaction. On MySQL and MariaDB, it can "
-						+ "also belong to a neighboring key, unless it uses READ COMMITTED")
-					.formatted(BlockedKeys.describeAny(claims, "'%s'"::formatted), this.claimTimeout.toMillis()),
+				"%s could not be claimed within %d ms: an earlier holder's transaction is still open. %s"
+					.formatted(names, this.claimTimeout.toMillis(), remedy),
 				cause, true);
+	}
+
+	/** Return only the advice that applies to this claim, settings and database. */
+	private String remedy(FenceTable table, FenceClaim claim, DataAccessException cause) {
+		SqlDatabase database = table.session().database();
+		StringJoiner advice = new StringJoiner(". ");
+		if (claim.sent()) {
+			advice.add("If the sender waits for this call in a transaction on the same database, send its request "
+					+ "outside of that transaction");
+		}
+		else if (StaleTransactions.supports(database.dialect())) {
+			advice.add(stale().map((ending) -> ending.remedy(cause))
+				.orElse("Set " + TerminationSettings.PROPERTY
+						+ "=true on all instances, so that the next holder ends the transaction of a stalled one"));
+		}
+		advice.add(database.blockerRemedy("lock_fence"));
+		if (database.dialect().has(SqlTrait.LOCKS_GAPS)) {
+			advice.add("It can also belong to a neighboring key, unless it uses READ COMMITTED");
+		}
+		return advice.toString();
 	}
 
 	private LockUnavailableException blocked(List<FenceClaim> claims, DataAccessException cause,
 			@Nullable Duration serverLimit) {
-		this.blocked.timedOut(claims, cause, serverLimit, stale().map((ending) -> ending.remedy(cause)).orElse(REMEDY));
-		LockUnavailableException failure = timedOut(claims, cause);
+		String remedy = remedy(table(), claims.get(0), cause);
+		this.blocked.timedOut(claims, cause, serverLimit, remedy);
+		LockUnavailableException failure = timedOut(claims, cause, remedy);
 		failure.addSuppressed(new AlreadyLogged());
 		return failure;
 	}

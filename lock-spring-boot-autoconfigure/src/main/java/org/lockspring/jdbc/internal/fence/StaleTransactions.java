@@ -62,12 +62,24 @@ public final class StaleTransactions {
 	}
 
 	private Optional<MarkStatements> statements(JdbcSession session) {
-		SqlDialect dialect = session.dialect();
-		if (dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL")) {
+		if (isPostgreSql(session.dialect())) {
 			return Optional.of(POSTGRESQL);
 		}
-		return (dialect.has(SqlTrait.LOCKS_GAPS) && (dialect.supports("MySQL") || dialect.supports("MariaDB"))
-				&& this.rights.survivesTimeout(session)) ? Optional.of(this.innoDb) : Optional.empty();
+		return (isInnoDb(session.dialect()) && this.rights.survivesTimeout(session)) ? Optional.of(this.innoDb)
+				: Optional.empty();
+	}
+
+	/** Return whether the transactions of a kind of database can be ended. */
+	static boolean supports(SqlDialect dialect) {
+		return isPostgreSql(dialect) || isInnoDb(dialect);
+	}
+
+	private static boolean isPostgreSql(SqlDialect dialect) {
+		return dialect.has(SqlTrait.ABORTS_ON_ERROR) && dialect.supports("PostgreSQL");
+	}
+
+	private static boolean isInnoDb(SqlDialect dialect) {
+		return dialect.has(SqlTrait.LOCKS_GAPS) && (dialect.supports("MySQL") || dialect.supports("MariaDB"));
 	}
 
 	/** Return the thread's transaction, unless it cannot be marked. */
@@ -130,7 +142,7 @@ public final class StaleTransactions {
 		}
 	}
 
-	/** Return what to do about a blockage that no termination has ended. */
+	/** Return why no termination has ended a blockage, and what would let it. */
 	String remedy(DataAccessException timeout) {
 		if (timeout.getCause() instanceof RuntimeException search) {
 			return TerminationSettings.PROPERTY + " cannot end it: " + TerminationRights.reason(search);
@@ -138,8 +150,7 @@ public final class StaleTransactions {
 		return this.rights.recentDenial()
 			.map((denied) -> TerminationSettings.PROPERTY + " may not end it (" + denied.evidence() + "): "
 					+ denied.remedy())
-			.orElse("The library could not establish that the transaction belongs to an older "
-					+ "holder and is safe to end. If it stays, end it in the database");
+			.orElse("No takeover applies: the transaction is not known to be an older holder's, and safe to end");
 	}
 
 	/** Return whether the database user may end connections. Asks the database. */
