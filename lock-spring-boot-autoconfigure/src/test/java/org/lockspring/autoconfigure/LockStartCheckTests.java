@@ -208,7 +208,8 @@ class LockStartCheckTests {
 					.asString()
 					.contains(" INFO ")
 					.endsWith("Locks in namespace 'shop': EFFICIENCY in 'redis', CORRECTNESS in 'redis'. "
-							+ "Fenced under CORRECTNESS: JDBC transactions. Only applications of this name share these "
+							+ "Fenced under CORRECTNESS: JDBC transactions. Takeovers are off "
+							+ "(lock.fencing.jdbc.terminate-stale-transactions). Only applications of this name share these "
 							+ "locks: to share them with others, set the same lock.namespace in all");
 				assertThat(assumptions.unmet()).isEmpty();
 				assertThat(assumptions.latest()).filteredOn((result) -> result.finding() == Finding.VIOLATED)
@@ -249,6 +250,17 @@ class LockStartCheckTests {
 		this.withDatabase.withPropertyValues("lock.correctness.backend=transaction")
 			.run((context) -> assertThat(output).contains("EFFICIENCY in 'redis', CORRECTNESS in 'transaction'. "
 					+ "Fenced under CORRECTNESS: the lock's own transaction"));
+	}
+
+	@Test
+	@Tag("extended")
+	void summarySaysWhetherTakeoversAreOn(CapturedOutput output) {
+		String property = "lock.fencing.jdbc.terminate-stale-transactions";
+		this.withDatabase.withPropertyValues(property + "=true", "lock.correctness.backend=transaction")
+			.run((context) -> assertThat(output).contains("own transaction. Takeovers do not apply"));
+		this.withDatabase.withPropertyValues(property + "=true")
+			.run((context) -> assertThat(output)
+				.contains("Takeovers are on where the database supports them (" + property + ")"));
 	}
 
 	@Test
