@@ -134,6 +134,10 @@
 				</dependency>
 				<dependency>
 					<groupId>io.micrometer</groupId>
+					<artifactId>micrometer-core</artifactId>
+				</dependency>
+				<dependency>
+					<groupId>io.micrometer</groupId>
 					<artifactId>micrometer-observation</artifactId>
 				</dependency>
 				<dependency>

@@ -23,7 +23,7 @@ import org.lockspring.once.RunPeriod;
 
 /**
  * Records each period of one scheduled job that has ended without a run. Every instance
- * checks, and one of them logs. Not thread-safe.
+ * checks, and one of them logs and counts. Not thread-safe.
  */
 final class MissedPeriods {
 
@@ -50,13 +50,15 @@ final class MissedPeriods {
 
 	private final String instance;
 
+	private final RunListener listener;
+
 	/** The period that was current at the last complete check. */
 	private @Nullable RunPeriod checked;
 
 	private Instant dueSince = Instant.MAX;
 
 	MissedPeriods(String name, String description, OnceJob job, RunStore store, RunHistory history, FirstStarts starts,
-			String instance) {
+			String instance, RunListener listener) {
 		this.name = name;
 		this.description = description;
 		this.job = job;
@@ -64,6 +66,7 @@ final class MissedPeriods {
 		this.history = history;
 		this.starts = starts;
 		this.instance = instance;
+		this.listener = listener;
 	}
 
 	/**
@@ -75,7 +78,9 @@ final class MissedPeriods {
 		RunPeriod current = this.job.periods().containing(now);
 		if (!current.equals(this.checked)) {
 			List<StoredRun> runs = this.history.until(this.name, this.job, current);
-			log(record(unsettled(runs, current), now), runs);
+			List<RunPeriod> missed = record(unsettled(runs, current), now);
+			log(missed, runs);
+			this.listener.ended(this.job, Outcome.MISSED, missed.size());
 			this.checked = current;
 		}
 		return Duration.between(now, current.end().toInstant());

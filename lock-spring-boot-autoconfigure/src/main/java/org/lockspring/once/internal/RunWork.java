@@ -1,9 +1,11 @@
 package org.lockspring.once.internal;
 
 import java.util.List;
+import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
+import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.core.internal.section.MethodCallback;
 import org.lockspring.fencing.FencingToken;
@@ -13,9 +15,10 @@ import org.lockspring.once.RunPeriod;
  * The work of one run.
  *
  * @param period {@code null} for work that is done only once
+ * @param outcomes receives the outcome of the run
  */
 record RunWork<T extends @Nullable Object>(@Nullable RunPeriod period, MethodCallback<T, Throwable> callback,
-		LockLease lease) implements TransactionLocks.Section<T>, DeniableWork {
+		LockLease lease, Consumer<Outcome> outcomes) implements TransactionLocks.Section<T>, DeniableWork, CountedWork {
 
 	@Override
 	public T run(List<FencingToken> tokens) throws Throwable {
@@ -34,6 +37,11 @@ record RunWork<T extends @Nullable Object>(@Nullable RunPeriod period, MethodCal
 	@Override
 	public boolean hasStarted() {
 		return !DeniableWork.isDenied(this.callback);
+	}
+
+	@Override
+	public void ended(Outcome outcome) {
+		this.outcomes.accept(outcome);
 	}
 
 }

@@ -11,10 +11,12 @@ import org.lockspring.jdbc.internal.transaction.JdbcRunStore;
 import org.lockspring.once.LockRuns;
 import org.lockspring.once.internal.OnceRuns;
 import org.lockspring.once.internal.RunDatabase;
+import org.lockspring.once.internal.RunListener;
 import org.lockspring.sql.LockTables;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -67,9 +69,12 @@ public class LockRunConfiguration implements AopInfrastructureBean {
 	@Bean
 	@Lazy
 	@ConditionalOnMissingBean
-	OnceRuns distributedLockOnceRuns(RunStore store, LockSettings settings, SharingProperties sharing) {
+	OnceRuns distributedLockOnceRuns(RunStore store, LockSettings settings, SharingProperties sharing,
+			ObjectProvider<RunListener> listener) {
 		RunDatabase database = (store instanceof JdbcRunStore jdbc) ? jdbc.database() : null;
-		return new OnceRuns(store, database, settings, sharing.otherNamespaces());
+		OnceRuns runs = new OnceRuns(store, database, settings, sharing.otherNamespaces());
+		listener.ifAvailable(runs::countWith);
+		return runs;
 	}
 
 	/**

@@ -1,0 +1,26 @@
+package org.lockspring.once.internal;
+
+import org.lockspring.LockRun.Outcome;
+
+/** Counts the runs of this instance, and the missed periods that it has recorded. */
+public interface RunListener {
+
+	/** The listener of an application without metrics. */
+	RunListener NONE = new RunListener() {
+	};
+
+	/**
+	 * Note that the application has a job, before any of its runs.
+	 * @param name the declared key, as in the other metrics of its lock
+	 */
+	default void declared(OnceJob job, String name) {
+	}
+
+	/**
+	 * Note that runs have ended.
+	 * @param runs their number; zero to announce that the job can have this outcome
+	 */
+	default void ended(OnceJob job, Outcome outcome, int runs) {
+	}
+
+}
