@@ -9,6 +9,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
+import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
@@ -63,9 +64,10 @@ final class ReactiveInstance implements AutoCloseable {
 		this.context.registerBean(ConnectionFactory.class, () -> this.pool);
 		this.context.register(Methods.class);
 		beans.forEach(this.context::register);
-		this.context.register(Configurations.getClasses(AutoConfigurations.of(LockAutoConfiguration.class,
-				LockAnnotationAutoConfiguration.class, LockFencingAutoConfiguration.class,
-				LockR2dbcAutoConfiguration.class, TransactionAutoConfiguration.class)));
+		this.context.register(Configurations
+			.getClasses(AutoConfigurations.of(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class,
+					LockFencingAutoConfiguration.class, LockR2dbcAutoConfiguration.class,
+					LockActuatorAutoConfiguration.class, TransactionAutoConfiguration.class)));
 		this.context.refresh();
 		this.methods = this.context.getBean(Methods.class);
 	}

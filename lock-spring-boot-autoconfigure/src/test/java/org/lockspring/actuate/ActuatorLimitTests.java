@@ -26,6 +26,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.once.LockRuns;
+import org.lockspring.sql.internal.BlockedLocks;
 import org.lockspring.testing.LongTtl;
 
 import org.springframework.boot.actuate.endpoint.SecurityContext;
@@ -66,8 +67,8 @@ class ActuatorLimitTests {
 	}
 
 	private LocksEndpoint endpoint(LockRuns runs) {
-		return new LocksEndpoint(this.template, new HeldLocks(this.backends, this.settings), this.assumptions, runs,
-				Show.ALWAYS, Set.of());
+		return new LocksEndpoint(this.template, new HeldLocks(this.backends, this.settings), this.assumptions,
+				() -> runs, new BlockedLocks(), "app", Show.ALWAYS, Set.of());
 	}
 
 	@AfterEach

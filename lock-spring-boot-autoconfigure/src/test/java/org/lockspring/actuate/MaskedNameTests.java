@@ -18,6 +18,7 @@ import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.NamedLocks;
 import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.sql.internal.BlockedLocks;
 import org.lockspring.testing.CheckedThread;
 import org.lockspring.testing.LongTtl;
 
@@ -69,13 +70,15 @@ class MaskedNameTests {
 		assertThat(masked).allSatisfy((response) -> {
 			assertThat(response.get("allInstances")).asString().contains("owner=******", "the name '******' until");
 			assertThat(response.get("thisInstance")).asString().contains("the name '******'");
-			assertThat(response.toString()).doesNotContain(name, stored, "draft");
+			assertThat(response.toString()).doesNotContain(name, stored);
 		});
+		assertThat(masked.get(0).toString()).doesNotContain("draft");
+		assertThat(masked.get(1).toString()).contains("key=draft").doesNotContain("key=******");
 	}
 
 	private LocksEndpoint endpoint(Show keys) {
-		return new LocksEndpoint(this.template, new HeldLocks(this.backends, this.settings), this.assumptions, null,
-				keys, Set.of());
+		return new LocksEndpoint(this.template, new HeldLocks(this.backends, this.settings), this.assumptions,
+				() -> null, new BlockedLocks(), "app", keys, Set.of());
 	}
 
 }

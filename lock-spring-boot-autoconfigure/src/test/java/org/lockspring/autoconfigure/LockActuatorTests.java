@@ -246,9 +246,10 @@ class LockActuatorTests {
 	void releaseIsOffByDefaultAndKeysAreMaskedForAll() {
 		try (LockLease lease = other.getBean(LockTemplate.class).acquire("k")) {
 			assertThat(send(other, "DELETE", "/locks/k?owner=any", "alice")).startsWith("405 ");
-			assertThat(send(other, "GET", "/locks/k", "alice")).startsWith("200 ")
+			assertThat(send(other, "GET", "/locks", "alice")).startsWith("200 ")
 				.contains("\"key\":\"******\"")
 				.doesNotContain("\"k\"");
+			assertThat(send(other, "GET", "/locks/k", "alice")).contains("\"key\":\"k\"").doesNotContain("******");
 			assertThat(lease.isValid()).isTrue();
 		}
 	}

@@ -11,8 +11,10 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockSettings;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.sql.internal.BlockedLocks;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.AbstractHealthIndicator;
@@ -37,10 +39,12 @@ class HealthConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnMissingBean(name = { "lockHealthIndicator", "lockHealthContributor" })
 	Indicator lockHealthIndicator(LockTemplate template, LockBackends backends, LockSettings settings,
-			LockAssumptions assumptions, ObjectProvider<FencingGuard> guards, LockProperties properties) {
+			LockAssumptions assumptions, ObjectProvider<FencingGuard> guards, LockProperties properties,
+			BeanFactory beanFactory) {
 		Supplier<List<FencingGuard>> claiming = () -> properties.fencing().claimOnAcquire()
 				? guards.orderedStream().toList() : List.of();
-		return new Indicator(new LockHealth(template, new StoreProbe(backends, settings), assumptions, claiming));
+		return new Indicator(new LockHealth(template, new StoreProbe(backends, settings), assumptions, claiming,
+				BlockedLocks.in(beanFactory)));
 	}
 
 	static final class Indicator extends AbstractHealthIndicator implements AopInfrastructureBean {

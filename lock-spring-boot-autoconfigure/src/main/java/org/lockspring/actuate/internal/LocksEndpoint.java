@@ -12,10 +12,10 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockException;
-import org.lockspring.LockHolder;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.assumption.LockAssumptions;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.core.HeldLocks;
 import org.lockspring.core.HeldLocks.HeldLock;
 import org.lockspring.core.LocalLock;
@@ -23,11 +23,12 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.core.internal.queue.LockPage;
 import org.lockspring.core.internal.queue.LockPages;
 import org.lockspring.once.LockRuns;
+import org.lockspring.sql.internal.Blockage;
+import org.lockspring.sql.internal.BlockedLocks;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.InvalidEndpointRequestException;
-import org.springframework.boot.actuate.endpoint.SanitizableData;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.annotation.DeleteOperation;
@@ -40,8 +41,9 @@ import org.springframework.core.io.support.SpringFactoriesLoader;
 
 /**
  * Shows the locks that all instances hold, those that this instance holds or waits for,
- * and the assumptions behind them, and releases a lock whose holder does not end. Keys
- * and the users of named locks are masked unless the user may see them.
+ * and the assumptions behind them, and releases a lock whose holder does not end. The
+ * users of named locks, and keys that the request does not name, are masked unless the
+ * user may see them.
  *
  * @since 0.1.0
  */
@@ -50,11 +52,12 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LocksEndpoint.class);
 
-	private static final String MASK = SanitizableData.SANITIZED_VALUE;
-
 	private static final String ASSUMPTIONS = "assumptions";
 
 	private static final int DEFAULT_LIMIT = 100;
+
+	/** A job has a run for each period or key, so this list is nearly always full. */
+	private static final int DEFAULT_RUNS = 5;
 
 	/** The most locks to read from a store, whatever page the user asks for. */
 	private static final int MAX_LOCKS = 10_000;
@@ -73,7 +76,11 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 
 	private final LockAssumptions assumptions;
 
-	private final @Nullable LockRuns runs;
+	private final Supplier<@Nullable LockRuns> runs;
+
+	private final BlockedLocks blocked;
+
+	private final StoredNames names;
 
 	private final Show showKeys;
 
@@ -84,32 +91,39 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * @param template whose locks to show
 	 * @param stored reads the locks of all instances
 	 * @param assumptions the assumptions behind them
-	 * @param runs the runs of work that is done once; {@code null} if no database
+	 * @param runs supplies the runs of work that is done once; {@code null} if no table
 	 * remembers them
+	 * @param blocked the keys that open transactions block
+	 * @param namespace the namespace of the locks
 	 * @param showKeys when to show keys
 	 * @param roles the roles that may see keys if {@code showKeys} asks for
 	 * authorization; empty for all authenticated users
 	 */
-	public LocksEndpoint(LockTemplate template, HeldLocks stored, LockAssumptions assumptions, @Nullable LockRuns runs,
-			Show showKeys, Set<String> roles) {
+	public LocksEndpoint(LockTemplate template, HeldLocks stored, LockAssumptions assumptions,
+			Supplier<@Nullable LockRuns> runs, BlockedLocks blocked, String namespace, Show showKeys,
+			Set<String> roles) {
 		this.template = template;
 		this.stored = stored;
 		this.assumptions = assumptions;
 		this.runs = runs;
+		this.blocked = blocked;
+		this.names = new StoredNames(namespace);
 		this.showKeys = showKeys;
 		this.roles = roles;
 	}
 
 	/**
 	 * Return a page of the locks that all instances hold, in the order of their keys,
-	 * those that this instance holds or waits for, and the latest runs of work that is
-	 * done once. If a store cannot list its locks, the answer contains the reason.
+	 * those that this instance holds or waits for, those that are blocked, and the latest
+	 * runs of work that is done once. If a store cannot list its locks, the answer
+	 * contains the reason.
 	 * @param user the user
 	 * @param page the number of the page of {@code allInstances}; 0 if it is not set
-	 * @param limit the maximum length of each list; 100 if it is not set
+	 * @param limit the maximum length of each list; if it is not set, 100, or 5 runs
 	 * @return the lists, and how much they leave out: {@code total},
-	 * {@code thisInstanceTotal} and {@code moreRuns}. {@code totalCapped} means that a
-	 * store has at least 10,000 locks, and that the others are missing
+	 * {@code thisInstanceTotal}, {@code blockedTotal} and {@code moreRuns}.
+	 * {@code totalCapped} means that a store has at least 10,000 locks, and that the
+	 * others are missing
 	 */
 	@ReadOperation
 	@SuppressWarnings("deprecation") // Spring Boot 3 ignores JSpecify
@@ -117,9 +131,13 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 			@org.springframework.lang.Nullable @Nullable Integer limit) {
 		int size = size(limit);
 		long first = (page != null) ? (long) Math.max(0, page) * size : 0;
+		int runs = (limit != null) ? size : DEFAULT_RUNS;
+		Mask mask = mask(user, true);
+		Map<String, Object> locks = describe(mask, null, size,
+				() -> this.pages.stored(this.stored, MAX_LOCKS, first, size));
 		// One more run tells whether the list is complete
-		return describe(user, null, size, () -> this.pages.stored(this.stored, MAX_LOCKS, first, size),
-				(all) -> all.list(size + 1));
+		addRuns(locks, mask, runs, (all) -> all.list(runs + 1));
+		return locks;
 	}
 
 	private static int size(@Nullable Integer limit) {
@@ -154,8 +172,9 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 			List<LockAssumptions.Result> latest = this.assumptions.latest();
 			return Map.of(ASSUMPTIONS, latest.stream().limit(size(limit)).toList(), "total", latest.size());
 		}
-		Map<String, Object> found = describe(user, key, size(limit), () -> stored(key, size(limit)),
-				(all) -> all.findLast(key).stream().toList());
+		Mask mask = mask(user, false);
+		Map<String, Object> found = describe(mask, key, size(limit), () -> stored(key, size(limit)));
+		addRuns(found, mask, size(limit), (all) -> all.findLast(key).stream().toList());
 		return found.equals(NOTHING) ? null : found;
 	}
 
@@ -201,13 +220,11 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 	 * @param key the key of the only lock to describe; {@code null} for all
 	 * @param size the maximum length of each list
 	 */
-	private Map<String, Object> describe(SecurityContext user, @Nullable String key, int size,
-			Supplier<LockPage<HeldLock>> all, Function<LockRuns, List<LockRun>> latest) {
-		boolean shown = this.showKeys.isShown(user, this.roles);
+	private Map<String, Object> describe(Mask mask, @Nullable String key, int size, Supplier<LockPage<HeldLock>> all) {
 		Map<String, Object> locks = new LinkedHashMap<>();
 		try {
 			LockPage<HeldLock> held = all.get();
-			locks.put("allInstances", held.locks().stream().map((lock) -> shown ? lock : mask(lock)).toList());
+			locks.put("allInstances", held.locks().stream().map(mask::apply).toList());
 			locks.put("total", held.total());
 			if (held.capped()) {
 				locks.put("totalCapped", true);
@@ -217,42 +234,49 @@ public final class LocksEndpoint implements AopInfrastructureBean {
 			locks.put("failure", String.valueOf(ex.getMessage()));
 		}
 		LockPage<LocalLock> local = this.pages.local(this.template, key, size);
-		locks.put("thisInstance", local.locks().stream().map((lock) -> shown ? lock : mask(lock)).toList());
+		locks.put("thisInstance", local.locks().stream().map(mask::apply).toList());
 		locks.put("thisInstanceTotal", local.total());
-		List<LockRun> found = runs(latest);
-		if (!found.isEmpty()) {
-			locks.put("runs", found.stream().limit(size).map((run) -> shown ? run : run.withKey(MASK)).toList());
-			locks.put("moreRuns", found.size() > size);
+		List<Blockage> blockages = this.blocked.list()
+			.stream()
+			.filter((blockage) -> key == null || List.of(this.names.of(key), key).contains(blockage.resource()))
+			.toList();
+		if (!blockages.isEmpty()) {
+			locks.put("blocked", blockages.stream().limit(size).map((blockage) -> describe(mask, blockage)).toList());
+			locks.put("blockedTotal", blockages.size());
 		}
 		return locks;
 	}
 
-	/** The owner of a named lock contains its user. */
-	private static HeldLock mask(HeldLock lock) {
-		return new HeldLock(MASK, MASK, lock.backend(), (lock.holder().name() != null) ? MASK : lock.owner(),
-				mask(lock.holder()), lock.token());
+	private Map<String, Object> describe(Mask mask, Blockage blockage) {
+		// The resource of a sender, or of a direct claim, is no name of this namespace
+		String name = blockage.resource();
+		boolean own = name.startsWith(this.names.prefix()) && name.endsWith("}");
+		Map<String, Object> fields = new LinkedHashMap<>();
+		fields.put("key", mask.key(own ? this.names.key(name) : name));
+		fields.put("since", blockage.since());
+		fields.put("lastSeen", blockage.lastSeen());
+		return fields;
 	}
 
-	private static LocalLock mask(LocalLock lock) {
-		return new LocalLock(MASK, lock.mode(), lock.caller(), lock.thread(), lock.owner(), lock.token(),
-				lock.elapsed(), lock.remaining(), lock.renewals(), (lock.heldBy() != null) ? mask(lock.heldBy()) : null,
-				lock.shared());
-	}
-
-	private static LockHolder mask(LockHolder holder) {
-		return (holder.name() != null)
-				? new LockHolder(holder.instance(), holder.since(), holder.remaining(), MASK, holder.until()) : holder;
-	}
-
-	private List<LockRun> runs(Function<LockRuns, List<LockRun>> latest) {
+	private void addRuns(Map<String, Object> locks, Mask mask, int size, Function<LockRuns, List<LockRun>> latest) {
 		try {
-			return (this.runs != null) ? latest.apply(this.runs) : List.of();
+			LockRuns all = this.runs.get();
+			List<LockRun> found = (all != null) ? latest.apply(all) : List.of();
+			if (!found.isEmpty()) {
+				locks.put("runs", found.stream().limit(size).map((run) -> run.withKey(mask.key(run.key()))).toList());
+				locks.put("moreRuns", found.size() > size);
+			}
 		}
 		catch (LockException ex) {
-			// Most applications have no work that is done once, and need no table for it
+			// A database that is down must not hide the locks
 			logger.debug("The runs of run-once jobs cannot be read", ex);
-			return List.of();
 		}
+	}
+
+	/** Return the mask of a response. One for a single key has no key to hide. */
+	private Mask mask(SecurityContext user, boolean listing) {
+		boolean hidden = !this.showKeys.isShown(user, this.roles);
+		return new Mask(hidden && listing, hidden);
 	}
 
 }

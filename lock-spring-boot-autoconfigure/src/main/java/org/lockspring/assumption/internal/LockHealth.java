@@ -1,5 +1,6 @@
 package org.lockspring.assumption.internal;
 
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -10,7 +11,10 @@ import org.lockspring.LockHolder;
 import org.lockspring.assumption.LockAssumptions;
 import org.lockspring.core.LocalLock;
 import org.lockspring.core.LockTemplate;
+import org.lockspring.core.internal.hook.LeaderKeys;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.sql.internal.Blockage;
+import org.lockspring.sql.internal.BlockedLocks;
 
 /**
  * The check behind the health indicators.
@@ -19,11 +23,12 @@ import org.lockspring.fencing.FencingGuard;
  * @param stores asks the stores
  * @param assumptions knows which stores are in use, and what does not hold
  * @param guards supplies the guards at which every CORRECTNESS lock claims its token
+ * @param blocked the keys whose callers fail although the stores work
  */
 public record LockHealth(LockTemplate template, StoreProbe stores, LockAssumptions assumptions,
-		Supplier<List<FencingGuard>> guards) {
+		Supplier<List<FencingGuard>> guards, BlockedLocks blocked) {
 
-	/** The status if locks work, but an assumption behind them does not hold. */
+	/** The status if locks work, but an assumption does not hold, or a key is blocked. */
 	public static final String DEGRADED = "DEGRADED";
 
 	/** The message in the log if the check itself fails. */
@@ -46,13 +51,21 @@ public record LockHealth(LockTemplate template, StoreProbe stores, LockAssumptio
 		if (unmet.size() > MAX_LISTED) {
 			details.accept("unmetAssumptionsTotal", unmet.size());
 		}
+		List<Blockage> blockages = this.blocked.list();
+		if (!blockages.isEmpty()) {
+			// Not DOWN: all other keys work, and every instance has the same blockage
+			status.accept(DEGRADED);
+			details.accept("blockedLocks", "%d blocked by an open transaction, the first since %s: see /actuator/locks"
+				.formatted(blockages.size(), blockages.get(0).since().truncatedTo(ChronoUnit.SECONDS)));
+		}
 		this.stores.probe(this.assumptions.modes(), this.guards.get()).forEach((store, failure) -> {
 			details.accept(store, failure.map(Throwable::getMessage).orElse("grants locks"));
 			failure.ifPresent((reason) -> status.accept("DOWN"));
 		});
 		this.template.locks()
 			.stream()
-			.filter((lock) -> lock.heldBy() != null)
+			// A follower always waits
+			.filter((lock) -> lock.heldBy() != null && !LeaderKeys.contains(lock.key()))
 			.max(Comparator.comparing(LocalLock::elapsed))
 			.ifPresent((lock) -> details.accept("longestWait", describe(lock)));
 	}
