@@ -37,7 +37,10 @@ public enum InstalledServer {
 
 	PGBOUNCER("pgbouncer", true),
 
-	TWEMPROXY("nutcracker", true);
+	TWEMPROXY("nutcracker", true),
+
+	/** No server: it tests the alert rules. */
+	PROMTOOL("promtool", true);
 
 	private final String program;
 

@@ -1,5 +1,8 @@
 package org.lockspring.sample;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -13,13 +16,16 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.leader.LeaderElection;
 import org.lockspring.sample.embedded.FreePort;
 
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.io.FileSystemResource;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -35,8 +41,10 @@ import static org.awaitility.Awaitility.await;
 
 /**
  * The dashboard and the alerts in {@code docs} use metrics that exist. Otherwise, a panel
- * would be empty and an alert would never fire.
+ * would be empty and an alert would never fire. The same holds for the series against
+ * which {@code AlertRulesTests} evaluates the alerts.
  */
+@Import(MetricsTests.Nightly.class)
 @SpringBootTest({ "spring.datasource.url=jdbc:h2:mem:metrics-ledger", "ledger.interest-cron=-" })
 class MetricsTests {
 
@@ -45,6 +53,10 @@ class MetricsTests {
 
 	/** Labels in a grouping, in a legend and in the message of an alert. */
 	private static final Pattern LABELS = Pattern.compile("(?:by \\(|\\{\\{|\\$labels\\.)(\\w[\\w, ]*)");
+
+	/** An input series of the alert cases: its metric, and its own labels. */
+	private static final Pattern SERIES = Pattern
+		.compile("series: '(\\w+)\\{job=\"shop\", instance=\"a\"(?:, )?(.*)}'");
 
 	/** Prometheus adds these labels. */
 	private static final Set<String> TARGET = Set.of("job", "instance");
@@ -71,6 +83,9 @@ class MetricsTests {
 	void dashboardAndAlertsUseMetricsThatExist(@Autowired WebApplicationContext context) {
 		loseLock();
 		refuseStaleHolder();
+		this.locks.execute(request("report"), (lease) -> true);
+		LeaderElection election = new LeaderElection(LockRequest.of("orders"), this.locks, context);
+		election.start();
 		try (LockLease renewed = this.locks.acquire(LockRequest.of("renewed").withTtl(Duration.ofSeconds(3)))) {
 			await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
 				assertThat(renewed.isValid()).isTrue();
@@ -82,17 +97,44 @@ class MetricsTests {
 					.getContentAsString();
 				assertThat(queries()).hasSizeGreaterThan(10)
 					.allSatisfy((query) -> assertThatMetricsExist(query, metrics.lines().toList()));
+				assertThat(seriesOfAlertCases()).hasSizeGreaterThan(10)
+					.allSatisfy((series) -> assertThat(metrics).contains("\n" + series + " "));
 			});
+		}
+		finally {
+			election.stop();
 		}
 	}
 
+	@Test
+	void dashboardLeavesLeadershipsOutOfHoldsAndWaits() {
+		assertThat(queries().stream().flatMap((query) -> SELECTOR.matcher(query).results()).map(MatchResult::group))
+			.filteredOn((selector) -> selector.contains("_active_"))
+			.isNotEmpty()
+			.allMatch((selector) -> selector.contains("name!~\"leader:.*\""));
+	}
+
+	private static LockRequest request(String key) {
+		return LockRequest.of(key).withName(key);
+	}
+
+	/** Return them as an instance exports them. Prometheus itself adds {@code up}. */
+	private static List<String> seriesOfAlertCases() throws IOException {
+		return SERIES.matcher(Files.readString(Path.of("../integration-tests/src/test/prometheus/alert-cases.yml")))
+			.results()
+			.filter((series) -> !series.group(1).equals("up"))
+			.map((series) -> series.group(1)
+					+ (series.group(2).isEmpty() ? "" : "{" + series.group(2).replace(", ", ",") + "}"))
+			.toList();
+	}
+
 	private void loseLock() {
-		this.locks.execute(LockRequest.of("lost"), (lease) -> this.redis.delete(lease.name()));
+		this.locks.execute(request("report"), (lease) -> this.redis.delete(lease.name()));
 	}
 
 	private void refuseStaleHolder() {
 		assertThatExceptionOfType(StaleFencingTokenException.class)
-			.isThrownBy(() -> this.locks.execute(LockRequest.of("stale").withMode(LockMode.CORRECTNESS), (lease) -> {
+			.isThrownBy(() -> this.locks.execute(request("account").withMode(LockMode.CORRECTNESS), (lease) -> {
 				this.jdbc.sql("update lock_fence set token = token + 1").update();
 				return this.transaction.execute((status) -> true);
 			}));
@@ -140,7 +182,16 @@ class MetricsTests {
 		return Stream.ofNullable(selector.group(2))
 			.flatMap((conditions) -> Stream.of(conditions.split(", ")))
 			.filter((condition) -> !condition.startsWith("job="))
-			.map((condition) -> condition.replaceFirst("=~?\"(.*)\"", "=\"($1)\""));
+			// What a query leaves out must exist too
+			.map((condition) -> condition.replaceFirst("(?:=~?|!~)\"(.*)\"", "=\"($1)\""));
+	}
+
+	static class Nightly {
+
+		@DistributedLock(key = "nightly", mode = LockMode.CORRECTNESS, once = "@daily")
+		void run() {
+		}
+
 	}
 
 }
