@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockKeyException;
 import org.lockspring.annotation.internal.method.LockKeyExpression;
+import org.lockspring.core.CallLimits;
 import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -58,6 +60,14 @@ class KeyListTests {
 
 		assertThat(keys(key, List.of())).containsExactly("user:7");
 		assertThat(keys(key, null)).containsExactly("user:7");
+	}
+
+	@Test
+	void projectionReachesTheLimitOfKeys() {
+		int limit = CallLimits.DEFAULT.maxKeys();
+
+		assertThat(keys("#coupons.!['coupon:' + #user + ':' + #this]", IntStream.range(0, limit).boxed().toList()))
+			.hasSize(limit);
 	}
 
 	@Test

@@ -25,6 +25,7 @@ import org.springframework.context.expression.MethodBasedEvaluationContext;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.expression.BeanResolver;
+import org.springframework.expression.EvaluationContext;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ParseException;
 import org.springframework.expression.ParserContext;
@@ -229,7 +230,7 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 		if (this.beans != null) {
 			context.setBeanResolver(this.beans);
 		}
-		return new ExpressionState(context);
+		return new UnlimitedState(context);
 	}
 
 	/** Return this key as plain text if it is only a text in quotes. */
@@ -305,6 +306,24 @@ public record LockKeyExpression(String text, String method, Method declaring, @N
 		/** SpEL calls this method, which must be public. */
 		public String getMethodName() {
 			return this.method.getName();
+		}
+
+	}
+
+	/**
+	 * Recent versions of Spring stop an expression after 10,000 operations, which a
+	 * projection reaches with 5,000 elements. That protects against untrusted
+	 * expressions, but a key is the application's own code, and has its own limit.
+	 */
+	private static final class UnlimitedState extends ExpressionState {
+
+		UnlimitedState(EvaluationContext context) {
+			super(context);
+		}
+
+		/** Versions without the limit lack this method, and never call it. */
+		@Override
+		public void trackOperation() {
 		}
 
 	}
