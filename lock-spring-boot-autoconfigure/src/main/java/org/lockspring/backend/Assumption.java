@@ -1,11 +1,15 @@
 package org.lockspring.backend;
 
+import java.util.Locale;
+
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockMode;
 
 /**
  * Something that a promise rests on.
  *
+ * @param id a short name without blanks or commas, such as {@code redis-eviction}, by
+ * which {@code lock.intended.unmet-assumption} accepts it
  * @param statement what must hold, one sentence without a period
  * @param finding whether it does, as far as the library can see
  * @param evidence what was seen, or why nothing could be; empty if there is nothing to
@@ -16,11 +20,26 @@ import org.lockspring.LockMode;
  * promise depends on it at present
  * @since 0.1.0
  */
-public record Assumption(String statement, Finding finding, String evidence, String risk, String remedy,
+public record Assumption(String id, String statement, Finding finding, String evidence, String risk, String remedy,
 		boolean advisory) {
 
 	/**
-	 * Create an assumption on which a promise depends.
+	 * Create an assumption whose id is derived from its statement: the words before the
+	 * first comma, colon or parenthesis, in lower case and joined by hyphens.
+	 * @param statement what must hold
+	 * @param finding whether it does
+	 * @param evidence what was seen, or why nothing could be
+	 * @param risk what can happen if it does not hold
+	 * @param remedy what the operator can type to make it hold
+	 * @param advisory whether another assumption makes up for this one
+	 */
+	public Assumption(String statement, Finding finding, String evidence, String risk, String remedy,
+			boolean advisory) {
+		this(idOf(statement), statement, finding, evidence, risk, remedy, advisory);
+	}
+
+	/**
+	 * Create an assumption on which a promise depends, with a derived id.
 	 * @param statement what must hold
 	 * @param finding whether it does
 	 * @param evidence what was seen, or why nothing could be
@@ -31,8 +50,25 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 		this(statement, finding, evidence, risk, remedy, false);
 	}
 
+	private static String idOf(String statement) {
+		return statement.split("[,:(]", 2)[0].toLowerCase(Locale.ROOT)
+			.replaceAll("[^\\p{L}\\p{N}]+", " ")
+			.strip()
+			.replace(' ', '-');
+	}
+
 	/**
 	 * Return an assumption that cannot be checked from here.
+	 * @param id its short name, which should never change
+	 * @param statement what must hold
+	 * @return an unchecked assumption
+	 */
+	public static Assumption unchecked(String id, String statement) {
+		return new Assumption(id, statement, Finding.UNCHECKED, "", "", "", false);
+	}
+
+	/**
+	 * Return an assumption that cannot be checked from here, with a derived id.
 	 * @param statement what must hold
 	 * @return an unchecked assumption
 	 */
@@ -47,11 +83,11 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 	 */
 	public static Assumption ofApplication(LockMode mode) {
 		return (mode == LockMode.EFFICIENCY)
-				? unchecked("No holder stalls for longer than its ttl or session").withRisk("two callers run at once",
-						"Set lock.ttl above the longest pause of the JVM")
-				: unchecked("Every write that matters goes to a resource that checks the token").withRisk(
-						"a holder that has stalled overwrites newer data",
-						"Write in transactions of the guarded DataSource, or declare a FencingGuard bean");
+				? unchecked("short-pauses", "No holder stalls for longer than its ttl or session")
+					.withRisk("two callers run at once", "Set lock.ttl above the longest pause of the JVM")
+				: unchecked("guarded-writes", "Every write that matters goes to a resource that checks the token")
+					.withRisk("a holder that has stalled overwrites newer data",
+							"Write in transactions of the guarded DataSource, or declare a FencingGuard bean");
 	}
 
 	/**
@@ -62,7 +98,7 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 	 */
 	public Assumption withEvidence(@Nullable Boolean holds, String evidence) {
 		Finding result = (holds == null) ? Finding.UNCHECKED : holds ? Finding.HOLDS : Finding.VIOLATED;
-		return new Assumption(this.statement, result, evidence, this.risk, this.remedy, this.advisory);
+		return new Assumption(this.id, this.statement, result, evidence, this.risk, this.remedy, this.advisory);
 	}
 
 	/**
@@ -72,7 +108,7 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 	 * @return another assumption
 	 */
 	public Assumption withRisk(String risk, String remedy) {
-		return new Assumption(this.statement, this.finding, this.evidence, risk, remedy, this.advisory);
+		return new Assumption(this.id, this.statement, this.finding, this.evidence, risk, remedy, this.advisory);
 	}
 
 	/**
@@ -82,7 +118,7 @@ public record Assumption(String statement, Finding finding, String evidence, Str
 	 * known to hold
 	 */
 	public Assumption orElse(Assumption other) {
-		return new Assumption(this.statement, this.finding, this.evidence, this.risk, this.remedy,
+		return new Assumption(this.id, this.statement, this.finding, this.evidence, this.risk, this.remedy,
 				other.finding == Finding.HOLDS);
 	}
 

@@ -47,9 +47,9 @@ final class EtcdAssumptions {
 	 * their leases are reliable.
 	 */
 	List<Assumption> check(LockMode mode) {
-		Assumption answers = Assumption.unchecked("All members of etcd answer")
+		Assumption answers = Assumption.unchecked("etcd-members", "All members of etcd answer")
 			.withRisk("no lock is granted without a majority", "etcdctl endpoint health --cluster");
-		Assumption leases = Assumption.unchecked("etcd renews no lease that has ended")
+		Assumption leases = Assumption.unchecked("etcd-leases", "etcd renews no lease that has ended")
 			.withEarlyEnd(mode, "Upgrade etcd to 3.4.38, 3.5.23, 3.6.5 or newer");
 		Map<String, String> versions;
 		try {

@@ -241,13 +241,15 @@ public final class EtcdLockBackend implements LockBackend, AutoCloseable, BeanFa
 		assumptions.add(Assumption.ofApplication(mode));
 		if (mode == LockMode.CORRECTNESS) {
 			assumptions.add(Assumption
-				.unchecked("The revision of etcd never falls: nobody restores it from a backup or creates it anew")
+				.unchecked("etcd-revision",
+						"The revision of etcd never falls: nobody restores it from a backup or creates it anew")
 				.withRisk("tokens repeat, and a stalled holder overwrites newer data",
 						"etcdutl snapshot restore snapshot.db --bump-revision 1000000000 --mark-compacted")
 				.withEvidence(this.setback.isEmpty() ? null : Boolean.FALSE, this.setback));
 		}
 		assumptions.addAll(this.members.check(mode));
-		assumptions.add(Assumption.unchecked("A majority of the etcd members keeps on disk what it has acknowledged")
+		assumptions.add(Assumption
+			.unchecked("etcd-durability", "A majority of the etcd members keeps on disk what it has acknowledged")
 			.withEarlyEnd(mode, "Start etcd without --unsafe-no-fsync"));
 		return assumptions;
 	}

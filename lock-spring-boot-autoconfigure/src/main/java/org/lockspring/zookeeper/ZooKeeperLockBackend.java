@@ -231,16 +231,18 @@ public final class ZooKeeperLockBackend
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
 		Assumption durable = Assumption
-			.unchecked("A majority of the ZooKeeper servers keeps on disk what it has acknowledged")
+			.unchecked("zookeeper-durability",
+					"A majority of the ZooKeeper servers keeps on disk what it has acknowledged")
 			.withEarlyEnd(mode, "Set forceSync=yes in zoo.cfg");
 		Assumption application = Assumption.ofApplication(mode);
 		return (mode == LockMode.EFFICIENCY) ? List.of(application, shortSession(), durable)
-				: List.of(application, Assumption
-					.unchecked("The transaction ids of ZooKeeper never fall: its data is neither lost nor restored")
-					.withRisk("tokens repeat, and a stalled holder overwrites newer data",
-							"DELETE FROM lock_fence WHERE namespace = 'zookeeper'")
-					.withEvidence(this.setback.isEmpty() ? null : Boolean.FALSE, this.setback), shortSession(),
-						durable);
+				: List.of(application,
+						Assumption.unchecked("zookeeper-ids",
+								"The transaction ids of ZooKeeper never fall: its data is neither lost nor restored")
+							.withRisk("tokens repeat, and a stalled holder overwrites newer data",
+									"DELETE FROM lock_fence WHERE namespace = 'zookeeper'")
+							.withEvidence(this.setback.isEmpty() ? null : Boolean.FALSE, this.setback),
+						shortSession(), durable);
 	}
 
 	private Assumption shortSession() {
@@ -250,7 +252,7 @@ public final class ZooKeeperLockBackend
 					+ "minSessionTimeout in zoo.cfg, by default two ticks")
 				.formatted(ttl.toMillis()))
 			.orElse("");
-		return Assumption.unchecked("The session time-out is not longer than the ttl of any lock")
+		return Assumption.unchecked("zookeeper-session", "The session time-out is not longer than the ttl of any lock")
 			.withRisk("a crashed holder blocks others for longer than its ttl", remedy)
 			.withEvidence(this.reported.isEmpty(),
 					this.reported.isEmpty() ? "" : "it is longer than the ttls " + this.reported);

@@ -140,9 +140,10 @@ class LockStartCheckTests {
 
 						.doesNotContain("holds    ", "unknown  ", "appendonly")
 						.contains("redis: the assumption \"Redis does not evict lock entries\" does not hold",
-								"Fix: redis-cli CONFIG SET maxmemory-policy noeviction");
+								"Fix: redis-cli CONFIG SET maxmemory-policy noeviction", "add 'redis-eviction' to");
 					cache.command("CONFIG", "SET", "maxmemory-policy", "noeviction");
-					await().until(() -> output.getOut().contains("holds    redis: Redis does not evict lock entries"));
+					await()
+						.until(() -> output.getOut().contains("holds    redis: [redis-eviction] Redis does not evict"));
 					assertThat(warnings(output)).hasSize(1);
 
 					cache.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
@@ -158,11 +159,12 @@ class LockStartCheckTests {
 		strict.withBean(Efficient.class).run((context) -> assertThat(context).hasNotFailed());
 		strict.withBean(Correct.class).run((context) -> {
 			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
-			assertThat(analysis.getDescription()).contains("appendonly is no", "redis-cli CONFIG SET appendonly yes");
-			assertThat(analysis.getAction()).contains("'warn'");
+			assertThat(analysis.getDescription()).contains("appendonly is no").doesNotContain("CONFIG SET");
+			assertThat(analysis.getAction()).startsWith("redis-counters: redis-cli CONFIG SET appendonly yes")
+				.contains("lock.intended.unmet-assumption", "'warn'");
 		});
 		strict.withBean(Correct.class)
-			.withPropertyValues("lock.intended.unmet-assumption=Redis does not restart*,The fence counters*")
+			.withPropertyValues("lock.intended.unmet-assumption=redis-counters")
 			.run((context) -> {
 				assertThat(context.getBean(LockAssumptions.class).unmet()).isEmpty();
 				assertThat(context.getBean(LockAssumptions.class).latest())
@@ -192,7 +194,8 @@ class LockStartCheckTests {
 				await().until(() -> !assumptions.latest().isEmpty());
 				assertThat(assumptions.latest()).anyMatch((result) -> result.finding() == Finding.VIOLATED);
 				assertThat(assumptions.unmet()).isEmpty();
-				await().until(() -> output.getOut().contains("holds    fencing guard: The table lock_fence can"));
+				await().until(() -> output.getOut()
+					.contains("holds    fencing guard: [fence-table] The table lock_fence can"));
 				assertThat(warnings(output)).isEmpty();
 			});
 	}

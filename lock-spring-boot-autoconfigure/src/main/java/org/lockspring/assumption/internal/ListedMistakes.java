@@ -23,8 +23,8 @@ public final class ListedMistakes {
 			.stream()
 			.filter((report) -> report.risk() != Risk.UNMET_ASSUMPTION)
 			.limit(MAX_LISTED)
-			.map((report) -> new Result("mistake", report.statement(),
-					report.error() ? Finding.VIOLATED : Finding.UNCHECKED, "", Map.of(), report.choices()))
+			.map((report) -> new Result("mistake", report.risk().id(), report.statement(),
+					report.error() ? Finding.VIOLATED : Finding.UNCHECKED, "", Map.of(), report.choices(), false))
 			.toList();
 	}
 

@@ -19,13 +19,15 @@ public final class DatabaseAssumptions {
 	/** Return whether committed data survives a crash. The caller knows the risk. */
 	public static Assumption durability(Supplier<AutoCommitDataSource> database) {
 		return inspect(database, SqlSetting.DURABILITY,
-				Assumption.unchecked("Committed data survives a crash of the database"));
+				Assumption.unchecked("database-durability", "Committed data survives a crash of the database"));
 	}
 
 	/** Return whether a failover keeps committed data. The caller knows the risk. */
 	public static Assumption replication(Supplier<AutoCommitDataSource> database) {
 		return inspect(database, SqlSetting.REPLICATION,
-				Assumption.unchecked("The database does not fail over to a standby that lacks the newest rows")
+				Assumption
+					.unchecked("database-failover",
+							"The database does not fail over to a standby that lacks the newest rows")
 					.withRisk("", "If the database has standbys, replicate to them synchronously"));
 	}
 
@@ -35,7 +37,9 @@ public final class DatabaseAssumptions {
 	 */
 	public static Assumption idleTimeout(AutoCommitDataSource database) {
 		return inspect(() -> database, SqlSetting.IDLE_TIMEOUT,
-				Assumption.unchecked("No holder stalls inside a transaction, or the database ends the transaction")
+				Assumption
+					.unchecked("idle-transactions",
+							"No holder stalls inside a transaction, or the database ends the transaction")
 					.withRisk("the next holder waits until the connection breaks", ""));
 	}
 
@@ -55,7 +59,7 @@ public final class DatabaseAssumptions {
 		try {
 			return database.get()
 				.call((session) -> session.dialect().has(SqlTrait.UNTESTED) ? Stream
-					.of(Assumption.unchecked("The library's statements work on this database")
+					.of(Assumption.unchecked("database-dialect", "The library's statements work on this database")
 						.withEvidence(null,
 								"untested on " + session
 									.withConnection((connection) -> connection.getMetaData().getDatabaseProductName()))
@@ -70,7 +74,7 @@ public final class DatabaseAssumptions {
 
 	/** Return whether transactions read only committed data by default. */
 	public static Assumption isolation(AutoCommitDataSource database) {
-		Assumption unknown = Assumption.unchecked("Transactions read only committed data")
+		Assumption unknown = Assumption.unchecked("database-isolation", "Transactions read only committed data")
 			.withRisk("a holder continues with data that an older holder rolls back",
 					"spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED");
 		try {

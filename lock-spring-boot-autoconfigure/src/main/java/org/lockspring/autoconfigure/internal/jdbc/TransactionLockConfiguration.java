@@ -72,7 +72,7 @@ public class TransactionLockConfiguration implements AopInfrastructureBean {
 	@Bean
 	LockAssumptions.Source distributedLockTransactionAssumptions(ObjectProvider<JdbcTransactionLocks> locks) {
 		Assumption assumption = Assumption
-			.unchecked("Every write that matters is part of the transaction that holds the lock")
+			.unchecked("one-transaction", "Every write that matters is part of the transaction that holds the lock")
 			.withRisk("two callers write at once",
 					"Use one transaction manager, and no other resource, under the lock");
 		return new LockAssumptions.Source("transaction",

@@ -33,7 +33,7 @@ final class TerminationRights {
 			+ " needs";
 
 	private static final Assumption UNKNOWN = Assumption
-		.unchecked("The database user may end the connection of a stalled holder")
+		.unchecked("takeover-rights", "The database user may end the connection of a stalled holder")
 		.withRisk("a holder that stalls inside a transaction blocks its keys", "");
 
 	private static final Assumption EARLY_RELEASE = unmet(
