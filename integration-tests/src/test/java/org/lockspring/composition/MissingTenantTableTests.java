@@ -51,7 +51,8 @@ class MissingTenantTableTests {
 				String message = catchThrowable(() -> ThreadDataSources.as("north", call)).getMessage();
 				assertThat(message).contains(north.getUrl().replaceFirst(";.*", ""), table, "set lock.tables.schema")
 					.doesNotContain("=always");
-				new JdbcTemplate(north).execute(message.substring(message.indexOf("CREATE TABLE")));
+				new JdbcTemplate(north)
+					.execute(message.substring(message.indexOf("CREATE TABLE"), message.indexOf("\n\n")));
 				assertThat(ThreadDataSources.as("north", call)).isEqualTo(2);
 			});
 	}

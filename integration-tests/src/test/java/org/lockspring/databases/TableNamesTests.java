@@ -104,8 +104,7 @@ class TableNamesTests {
 			@TempDir Path folder) {
 		application(h2(folder), "jdbc").withInitializer(OwnTables.only(first, second))
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("need the table " + table + ",", "default-schema", "set lock.tables.schema",
-						ALL));
+				.hasMessageContainingAll("need the table " + table + ",", "set lock.tables.schema", ALL));
 		application(h2(folder), "jdbc").withPropertyValues(ALL).run((context) -> assertThat(context).hasNotFailed());
 	}
 
@@ -123,8 +122,8 @@ class TableNamesTests {
 	void missingSchemaIsNamedAsTheReason(@TempDir Path folder) {
 		application(h2(folder), "jdbc").withPropertyValues(ALL, "lock.tables.schema=absent")
 			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("set lock.tables.schema", "has refused to create it", "\"ABSENT\"")
-				.hasMessageNotContaining("=always"));
+				.hasMessageContainingAll("has refused to create it", "\"ABSENT\"")
+				.hasMessageNotContainingAny("=always", "set lock.tables.schema"));
 	}
 
 }

@@ -17,7 +17,7 @@ import org.lockspring.internal.report.Reporter;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.BeanFactoryAware;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * Where the library's tables are, and which dialects it knows. All instances of an
@@ -65,8 +65,8 @@ public final class LockTables implements BeanFactoryAware, AopInfrastructureBean
 	@Override
 	public void setBeanFactory(BeanFactory beanFactory) {
 		this.reporter.join(beanFactory);
-		if (beanFactory instanceof ConfigurableBeanFactory application) {
-			this.tools = new MigrationTools(this.tools.schema(), this.tools.prefix(), application.getBeanClassLoader());
+		if (beanFactory instanceof ConfigurableListableBeanFactory application) {
+			this.tools = new MigrationTools(this.tools.schema(), this.tools.prefix(), application);
 		}
 	}
 

@@ -1,30 +1,42 @@
 package org.lockspring.sql;
 
+import java.util.Optional;
+
 import org.jspecify.annotations.Nullable;
 
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 
 /**
  * Tells an application how its own migration tool creates the tables.
  *
  * @param schema empty for that of the connection
- * @param classLoader that of the application
+ * @param application {@code null} if the tables belong to no application
  */
-record MigrationTools(String schema, String prefix, @Nullable ClassLoader classLoader) {
+record MigrationTools(String schema, String prefix, @Nullable ConfigurableListableBeanFactory application) {
 
 	private static final String CHANGELOG = "org/lockspring/jdbc/changelog.xml";
 
-	/** Return whole sentences; empty if the application has no such tool. */
-	String advice() {
-		return (has("liquibase.Liquibase") ? liquibase() : "") + (has("org.flywaydb.core.Flyway") ? flyway() : "");
+	/** Return a sentence, if the application runs such a tool. */
+	Optional<String> advice() {
+		if (hasBean("org.flywaydb.core.Flyway")) {
+			return Optional.of(flyway());
+		}
+		return hasBean("liquibase.integration.spring.SpringLiquibase") ? Optional.of(liquibase()) : Optional.empty();
 	}
 
-	private boolean has(String type) {
-		return ClassUtils.isPresent(type, this.classLoader);
+	/** A tool that is merely on the class path creates nothing. */
+	private boolean hasBean(String type) {
+		if (this.application == null || !ClassUtils.isPresent(type, this.application.getBeanClassLoader())) {
+			return false;
+		}
+		return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(this.application,
+				ClassUtils.resolveClassName(type, this.application.getBeanClassLoader()), false, false).length > 0;
 	}
 
 	private String liquibase() {
-		return "With Liquibase, add <include file=\"%s\"/> to the changelog, or in YAML '- include: { file: %1$s }'%s. "
+		return "Add <include file=\"%s\"/> to Liquibase's changelog, or in YAML '- include: { file: %1$s }'%s."
 			.formatted(CHANGELOG, parameter("schema", this.schema, "") + parameter("prefix", this.prefix, "lock_"));
 	}
 
@@ -37,8 +49,8 @@ record MigrationTools(String schema, String prefix, @Nullable ClassLoader classL
 		String constructor = (this.schema.isEmpty() && this.prefix.equals("lock_")) ? ""
 				: " public V7__Lock_tables() { super(new LockTables(\"%s\", \"%s\", List.of())); } "
 					.formatted(this.schema, this.prefix);
-		return ("With Flyway, add 'public class V7__Lock_tables extends org.lockspring.flyway.LockTablesMigration {%s}' "
-				+ "to the package db.migration, with your next version in place of 7. ")
+		return ("Add 'public class V7__Lock_tables extends org.lockspring.flyway.LockTablesMigration {%s}' to "
+				+ "Flyway's package db.migration, with your next version in place of 7.")
 			.formatted(constructor);
 	}
 

@@ -6,10 +6,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.Memo;
@@ -30,9 +32,6 @@ public final class SqlDatabase {
 
 	// Neither a cast of PostgreSQL nor a part of a time
 	private static final Pattern PARAMETER = Pattern.compile("(?<![:\\w']):([a-z]\\w*)");
-
-	private static final String OTHER_SCHEMA = "If the table is in another schema, such as the default-schema of "
-			+ "Flyway or Liquibase, set lock.tables.schema to that schema. If it does not exist: ";
 
 	private final SqlDialect dialect;
 
@@ -88,39 +87,37 @@ public final class SqlDatabase {
 	}
 
 	/**
-	 * Return what to do about a missing table.
-	 * @param table {@code lock}, {@code fence} or {@code run}
-	 * @param property the property that creates it
-	 * @return a sentence that ends with the statement that creates it
+	 * Return what to do about missing tables, beginning with the fix that applies to this
+	 * application.
+	 * @param tables any of {@code lock}, {@code fence} and {@code run}
+	 * @param initializable whether {@code lock.tables.initialize} creates them, which it
+	 * does not over R2DBC
+	 * @return two paragraphs without the last period
 	 */
-	public String creationRemedy(String table, String property) {
-		return OTHER_SCHEMA + howToCreate(table, property);
+	public String creationRemedy(List<String> tables, boolean initializable) {
+		// PostgreSQL and Oracle hide a table from a user without rights
+		return howToCreate(tables, initializable) + "\n\nIf a table already exists, "
+				+ (this.tables.tools().schema().isEmpty() ? "set lock.tables.schema to its schema, or " : "")
+				+ "check that the database's user may use it and its schema";
 	}
 
-	private String howToCreate(String table, String property) {
-		if (this.tables.isCreated(table)) {
-			return "The library creates it only at startup, and only in the default database and schema. Run: "
-					+ createStatement(table);
+	private String howToCreate(List<String> missing, boolean initializable) {
+		String statements = missing.stream().map(this::createStatement).collect(Collectors.joining(";\n", "\n", ";"));
+		Optional<String> migration = this.tables.tools().advice();
+		if (!initializable) {
+			return migration.orElse("Run:" + statements);
 		}
-		String failure = this.tables.creationFailure(table);
-		return (failure != null)
-				? "The database has refused to create it (" + failure + "). Let a user with the privilege CREATE run: "
-						+ createStatement(table)
-				: withTools("Set " + property + "=always, or run: " + createStatement(table));
-	}
-
-	/**
-	 * Return what to do about a missing table that no property creates.
-	 * @param table {@code lock}, {@code fence} or {@code run}
-	 * @return a sentence that ends with the statement that creates it
-	 */
-	public String creationRemedy(String table) {
-		return OTHER_SCHEMA + withTools("Run: " + createStatement(table));
-	}
-
-	private String withTools(String remedy) {
-		String tools = this.tables.tools().advice();
-		return tools.isEmpty() ? remedy : tools + "Or create it without a migration. " + remedy;
+		for (String table : missing) {
+			String refusal = this.tables.creationFailure(table);
+			if (refusal != null) {
+				return "The database has refused to create it (%s). Let a user with the privilege CREATE run:%s"
+					.formatted(refusal, statements);
+			}
+		}
+		return missing.stream().anyMatch(this.tables::isCreated)
+				? "The library creates it only at startup, and only in the default database and schema. Run:"
+						+ statements
+				: migration.orElse("Set lock.tables.initialize=always, or run:" + statements);
 	}
 
 	/**

@@ -144,8 +144,7 @@ class JdbcLockAutoConfigurationTests {
 		this.withDatabase.withInitializer(OwnTables.only("fence")).withBean(Locked.class).run((context) -> {
 			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("Locked#run", "lock_entry");
-			assertThat(analysis.getAction()).contains("CREATE TABLE", "lock.tables.initialize=always",
-					"@LockDataSource");
+			assertThat(analysis.getAction()).contains("CREATE TABLE", "lock.tables.initialize=always");
 		});
 	}
 

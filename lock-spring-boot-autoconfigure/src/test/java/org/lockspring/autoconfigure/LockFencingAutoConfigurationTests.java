@@ -303,7 +303,7 @@ class LockFencingAutoConfigurationTests {
 				.satisfies((ex) -> {
 					assertThat(ex.getSubject() + ex.getProblem()).contains("Job#run", "lock_fence");
 					assertThat(ex.getRemedy()).contains("lock.tables.initialize=always");
-					String statement = ex.getRemedy().split("or run: |\n\n")[1];
+					String statement = ex.getRemedy().split("or run:\n|\n\n")[1];
 					assertThat(statement).startsWith("CREATE TABLE IF NOT EXISTS lock_fence");
 					context.getBean(JdbcTemplate.class).execute(statement);
 				});

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.Flyway;
@@ -13,8 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.OnBusy;
@@ -29,7 +30,6 @@ import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -45,27 +45,67 @@ class MigrationToolsTests {
 
 	private static final String MIGRATION = "public class V7__Lock_tables extends org.lockspring.flyway.LockTablesMigration {}";
 
-	@ParameterizedTest
-	@CsvSource({ "org.flywaydb, true, false", "liquibase, false, true", "nothing, true, true" })
-	void missingTableIsExplainedForTheToolsOfTheApplication(String hidden, boolean liquibase, boolean flyway) {
-		application(h2()).withClassLoader(new FilteredClassLoader(hidden)).run((context) -> {
-			String message = context.getStartupFailure().getMessage();
-			assertThat(message.contains(INCLUDE)).as(message).isEqualTo(liquibase);
-			assertThat(message.contains(MIGRATION)).as(message).isEqualTo(flyway);
-		});
+	@Test
+	void applicationWithFlywayIsOnlyToldItsMigration() {
+		assertThat(remedy(withFlyway())).startsWith("Add '" + MIGRATION)
+			.containsOnlyOnce(MIGRATION)
+			.doesNotContain(INCLUDE, "CREATE TABLE", "lock.tables.initialize")
+			.hasSizeLessThan(400);
+	}
+
+	@Test
+	void applicationWithLiquibaseIsOnlyToldItsChangelog() {
+		assertThat(remedy(withLiquibase())).startsWith("Add <include file=")
+			.containsOnlyOnce(INCLUDE)
+			.doesNotContain(MIGRATION, "CREATE TABLE", "lock.tables.initialize")
+			.hasSizeLessThan(400);
+	}
+
+	@Test
+	void toolThatIsOnlyOnTheClassPathIsNotAdvised() {
+		assertThat(remedy(application(h2()))).startsWith("Set lock.tables.initialize=always")
+			.doesNotContain(MIGRATION, INCLUDE);
 	}
 
 	@Test
 	void messageHasTheConfiguredNames() {
-		application(h2()).withPropertyValues("lock.tables.schema=locks", "lock.tables.prefix=app_")
-			.run((context) -> assertThat(context).getFailure()
-				.hasMessageContainingAll("spring.liquibase.parameters.lock.tables.schema=locks",
-						"spring.liquibase.parameters.lock.tables.prefix=app_", "new LockTables(\"locks\", \"app_\""));
+		String[] names = { "lock.tables.schema=locks", "lock.tables.prefix=app_" };
+		assertThat(remedy(withLiquibase().withPropertyValues(names))).contains(
+				"spring.liquibase.parameters.lock.tables.schema=locks",
+				"spring.liquibase.parameters.lock.tables.prefix=app_");
+		assertThat(remedy(withFlyway().withPropertyValues(names))).contains("new LockTables(\"locks\", \"app_\"")
+			.doesNotContain("lock.tables.schema");
+	}
+
+	@Test
+	void otherDatabaseIsMentionedIfThereIsOne() {
+		assertThat(remedy(application(h2()).withBean("other", DataSource.class, MigrationToolsTests::h2,
+				(definition) -> definition.setFallback(true))))
+			.containsOnlyOnce("@LockDataSource")
+			.containsOnlyOnce("lock.fencing.jdbc.data-source");
 	}
 
 	@Test
 	void manualHasTheSameLines() {
 		assertThat(Path.of("../docs/reference/jdbc.md")).content().contains(INCLUDE, MIGRATION);
+	}
+
+	private static String remedy(ApplicationContextRunner application) {
+		AtomicReference<Throwable> failure = new AtomicReference<>();
+		application.run((context) -> failure.set(context.getStartupFailure()));
+		return ((InvalidLockDefinitionException) failure.get()).getRemedy();
+	}
+
+	private static ApplicationContextRunner withFlyway() {
+		return application(h2()).withBean(Flyway.class, () -> Flyway.configure().load());
+	}
+
+	private static ApplicationContextRunner withLiquibase() {
+		return application(h2()).withBean(SpringLiquibase.class, () -> {
+			SpringLiquibase liquibase = new SpringLiquibase();
+			liquibase.setShouldRun(false);
+			return liquibase;
+		});
 	}
 
 	private static DataSource h2() {

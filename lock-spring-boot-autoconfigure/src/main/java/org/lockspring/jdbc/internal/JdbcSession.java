@@ -385,10 +385,11 @@ public final class JdbcSession implements TransactionSession {
 			case CONFLICT ->
 				(usual instanceof ConcurrencyFailureException) ? usual : new CannotAcquireLockException(message, ex);
 			case DUPLICATE_KEY -> new DuplicateKeyException(message, ex);
-			case MISSING_TABLE, DENIED -> new UnusableTableException(task, sql, ex, error, describeLocation());
+			case MISSING_TABLE, DENIED ->
+				new UnusableTableException(task, sql, ex, error, this.database, describeLocation());
 			case OUT_OF_RANGE -> new DataIntegrityViolationException(message, ex);
 			case ABORTED, OTHER -> (usual instanceof BadSqlGrammarException || UnusableTableException.isFiltered(ex))
-					? new UnusableTableException(task, sql, ex, error, describeLocation()) : usual;
+					? new UnusableTableException(task, sql, ex, error, this.database, describeLocation()) : usual;
 		};
 	}
 

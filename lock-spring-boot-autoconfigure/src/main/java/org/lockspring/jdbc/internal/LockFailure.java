@@ -74,11 +74,12 @@ public final class LockFailure {
 			@Nullable SqlDatabase database) {
 		Throwable error = (ex.getCause() instanceof SQLException cause) ? cause : ex;
 		String table = TableKind.ENTRY.name((database != null) ? database.tables() : LockTables.DEFAULT);
-		String remedy = null;
 		if (database != null && ex instanceof UnusableTableException unusable) {
-			remedy = unusable.remedy(TableKind.ENTRY, database);
+			return new LockUnavailableException("%s: the table %s %s. %s".formatted(what, table, unusable.problem(),
+					unusable.remedy(TableKind.ENTRY)), unusable, false);
 		}
-		else if (state(error).startsWith("42")) {
+		String remedy = null;
+		if (state(error).startsWith("42")) {
 			remedy = "Check that the database of spring.datasource.url exists, and that its user may connect";
 		}
 		else if (state(error).equals(OUT_OF_RANGE) || (database != null && error instanceof SQLException sql

@@ -1,5 +1,7 @@
 package org.lockspring.jdbc.internal;
 
+import java.util.List;
+
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 
@@ -29,8 +31,9 @@ public enum TableKind {
 		return database.createStatement(this.script);
 	}
 
-	public String creationRemedy(SqlDatabase database) {
-		return database.creationRemedy(this.script, "lock.tables.initialize");
+	/** Return one fix for all of the missing tables. */
+	public static String creationRemedy(List<TableKind> missing, SqlDatabase database) {
+		return database.creationRemedy(missing.stream().map((table) -> table.script).toList(), true);
 	}
 
 }

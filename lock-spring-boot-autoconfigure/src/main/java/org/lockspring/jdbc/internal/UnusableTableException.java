@@ -1,6 +1,7 @@
 package org.lockspring.jdbc.internal;
 
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
@@ -14,11 +15,15 @@ public final class UnusableTableException extends BadSqlGrammarException {
 
 	private final SqlError error;
 
+	private final transient SqlDatabase database;
+
 	private final String location;
 
-	UnusableTableException(String task, @Nullable String sql, SQLException cause, SqlError error, String location) {
+	UnusableTableException(String task, @Nullable String sql, SQLException cause, SqlError error, SqlDatabase database,
+			String location) {
 		super(task, String.valueOf(sql), cause);
 		this.error = error;
+		this.database = database;
 		this.location = location;
 	}
 
@@ -35,23 +40,32 @@ public final class UnusableTableException extends BadSqlGrammarException {
 
 	/** Return what is wrong, as the predicate of a sentence about the table. */
 	public String problem() {
-		return isMissing() ? "is missing" : "cannot be used: " + Objects.requireNonNull(getCause()).getMessage();
+		return isMissing() ? "is missing" + where()
+				: "cannot be used" + where() + ": " + Objects.requireNonNull(getCause()).getMessage();
+	}
+
+	/** Return an empty text, or words that name the database and follow a predicate. */
+	public String where() {
+		return this.location.isEmpty() ? "" : " in " + this.location;
+	}
+
+	public SqlDatabase database() {
+		return this.database;
 	}
 
 	/** Return what the operator can do about it. */
-	public String remedy(TableKind table, SqlDatabase database) {
+	public String remedy(TableKind table) {
 		if (isFiltered(getSQLException())) {
-			return "Druid's wall filter refuses this statement of the library. Below spring.datasource.druid.filter.wall.config, "
-					+ "set strict-syntax-check=false, and on PostgreSQL also function-check=false. "
-					+ "That relaxes the filter for your own statements too";
+			return ("Druid's wall filter refuses this statement of the library. Below "
+					+ "spring.datasource.druid.filter.wall.config, set strict-syntax-check=false%s. That relaxes the "
+					+ "filter for your own statements too")
+				.formatted(this.database.dialect().supports("PostgreSQL") ? " and function-check=false" : "");
 		}
-		return (this.location.isEmpty() ? "" : "The database is " + this.location + ". ") + switch (this.error) {
-			// PostgreSQL and Oracle hide a table from a user without rights
-			case MISSING_TABLE -> "If the table exists, check that the database's user may use it and its schema. "
-					+ table.creationRemedy(database);
+		return switch (this.error) {
+			case MISSING_TABLE -> TableKind.creationRemedy(List.of(table), this.database);
 			case DENIED -> "Grant SELECT, INSERT, UPDATE and DELETE on the table %s to the database's user"
-				.formatted(table.name(database.tables()));
-			default -> "Compare the table with: " + table.create(database);
+				.formatted(table.name(this.database.tables()));
+			default -> "Compare the table with: " + table.create(this.database);
 		};
 	}
 

@@ -193,7 +193,8 @@ final class FenceRow {
 			SqlDatabase database = this.session.database();
 			return new LockUnavailableException(
 					"The table %s, which stores fencing tokens, %s".formatted(database.tables().rename("lock_fence"),
-							(error == SqlError.MISSING_TABLE) ? "is missing. " + database.creationRemedy("fence")
+							(error == SqlError.MISSING_TABLE)
+									? "is missing. " + database.creationRemedy(List.of("fence"), false)
 									: "cannot be used: " + ex.getMessage()
 											+ ". Grant SELECT, INSERT, UPDATE and DELETE on it to the database's user"),
 					ex, false);

@@ -273,10 +273,8 @@ public final class JdbcClaims {
 		}
 		catch (UnusableTableException ex) {
 			String hint = (this.stale == null || ex.isMissing()) ? "" : ". " + TerminationRights.POSSIBLE_CAUSE;
-			throw new LockUnavailableException(
-					"The table %s, which stores fencing tokens, %s. %s".formatted(TableKind.FENCE.name(this.tables),
-							ex.problem() + hint, ex.remedy(TableKind.FENCE, table.session().database())),
-					ex, false);
+			throw new LockUnavailableException("The table %s, which stores fencing tokens, %s. %s".formatted(
+					TableKind.FENCE.name(this.tables), ex.problem() + hint, ex.remedy(TableKind.FENCE)), ex, false);
 		}
 	}
 

@@ -324,9 +324,9 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	/** Explain that the table is missing, and how to create it. Asks the database. */
 	String describeMissingTable() {
-		return "The table %s is missing: nothing stores the newest token. %s".formatted(
-				TableKind.FENCE.name(this.tables),
-				TableKind.FENCE.creationRemedy(inspect((connection) -> JdbcSession.database(connection, this.tables))));
+		return "The table %s is missing: nothing stores the newest token. %s"
+			.formatted(TableKind.FENCE.name(this.tables), TableKind.creationRemedy(List.of(TableKind.FENCE),
+					inspect((connection) -> JdbcSession.database(connection, this.tables))));
 	}
 
 	/** Return whether the table exists. Does not affect an open transaction. */
