@@ -75,21 +75,20 @@ final class EtcdRequests {
 		}
 		catch (RuntimeException ex) {
 			return CompletableFuture.failedFuture((ex instanceof LockUnavailableException) ? ex
-					: failure(ex, "Lock %s could not be %s".formatted(attempt.description(), action), attempt.name()));
+					: failure(ex, "Lock %s could not be %s".formatted(attempt.description(), action)));
 		}
 	}
 
-	private LockUnavailableException failure(RuntimeException ex, String problem, String key) {
+	private LockUnavailableException failure(RuntimeException ex, String problem) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(ex);
 		String reason = (cause instanceof TimeoutException) ? "no response in time (lock.etcd.timeout)"
 				: String.valueOf(cause.getMessage());
 		boolean refused = isRefusal(ex);
 		return new LockUnavailableException(
-				"%s: the request to etcd at %s for key '%s' failed: %s. %s"
-					.formatted(problem, this.endpoints, key, reason, refused
-							? "Set lock.etcd.user and lock.etcd.password to a user with readwrite permission on the "
-									+ "prefix that is lock.namespace, or remove them if etcd has no users"
-							: reason.contains("database space exceeded") ? FULL : "Check lock.etcd.* and the servers"),
+				"%s: the request to etcd at %s failed: %s. %s".formatted(problem, this.endpoints, reason, refused
+						? "Set lock.etcd.user and lock.etcd.password to a user with readwrite permission on the "
+								+ "prefix that is lock.namespace, or remove them if etcd has no users"
+						: reason.contains("database space exceeded") ? FULL : "Check lock.etcd.* and the servers"),
 				ex, !refused);
 	}
 
@@ -154,7 +153,7 @@ final class EtcdRequests {
 			return stored(entry, (seconds > 0) ? Duration.ofSeconds(seconds) : null);
 		}
 		catch (RuntimeException ex) {
-			throw failure(ex, "The lock holders cannot be read", name);
+			throw failure(ex, "The lock holders cannot be read");
 		}
 	}
 
@@ -182,7 +181,7 @@ final class EtcdRequests {
 			return entries;
 		}
 		catch (RuntimeException ex) {
-			throw failure(ex, "The lock holders cannot be read", prefix);
+			throw failure(ex, "The lock holders cannot be read");
 		}
 	}
 

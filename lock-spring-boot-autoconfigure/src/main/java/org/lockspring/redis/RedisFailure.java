@@ -127,9 +127,10 @@ enum RedisFailure {
 	 */
 	static LockUnavailableException translate(Throwable ex, LockAttempt attempt, String what, String address) {
 		String remedy = remedy(ex);
-		return new LockUnavailableException("Lock %s %s: Redis at %s %s key '%s': %s. %s".formatted(
-				attempt.description(), what, address, (remedy != null) ? "refused" : "did not serve", attempt.name(),
-				describe(ex), (remedy != null) ? remedy : advice(ex)), ex, remedy == null);
+		// Only the remedy of a refusal may need the name of the entry
+		String failure = (remedy != null) ? "refused key '" + attempt.name() + "'" : "did not serve the request";
+		return new LockUnavailableException("Lock %s %s: Redis at %s %s: %s. %s".formatted(attempt.description(), what,
+				address, failure, describe(ex), (remedy != null) ? remedy : advice(ex)), ex, remedy == null);
 	}
 
 }

@@ -85,20 +85,20 @@ final class ZooKeeperConnection {
 			return CompletableFuture.completedFuture(requests.applyWithException(current));
 		}
 		catch (Exception ex) {
-			return CompletableFuture.failedFuture((ex instanceof LockUnavailableException) ? ex : failure(ex,
-					"Lock %s could not be %s".formatted(attempt.description(), action), path(attempt.name())));
+			return CompletableFuture.failedFuture((ex instanceof LockUnavailableException) ? ex
+					: failure(ex, "Lock %s could not be %s".formatted(attempt.description(), action)));
 		}
 	}
 
-	LockUnavailableException failure(Exception ex, String problem, String path) {
+	LockUnavailableException failure(Exception ex, String problem) {
 		Throwable cause = NestedExceptionUtils.getMostSpecificCause(ex);
 		String reason = (cause instanceof TimeoutException) ? "no response in time (lock.zookeeper.timeout)"
 				: String.valueOf(cause.getMessage());
 		boolean refused = cause instanceof KeeperException.NoAuthException
 				|| cause instanceof KeeperException.AuthFailedException
 				|| cause instanceof KeeperException.InvalidACLException;
-		return new LockUnavailableException("%s: the request to ZooKeeper at %s for node '%s' failed: %s. %s".formatted(
-				problem, this.client.getZookeeperClient().getCurrentConnectionString(), path, reason,
+		return new LockUnavailableException("%s: the request to ZooKeeper at %s failed: %s. %s".formatted(problem,
+				this.client.getZookeeperClient().getCurrentConnectionString(), reason,
 				refused ? "Set lock.zookeeper.user and lock.zookeeper.password to those that created " + PARENT
 						+ ", or let its ACL grant create, read and delete" : "Check lock.zookeeper.* and the servers"),
 				ex, !refused);

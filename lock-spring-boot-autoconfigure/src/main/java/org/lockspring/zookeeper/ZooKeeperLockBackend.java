@@ -207,24 +207,24 @@ public final class ZooKeeperLockBackend
 
 	@Override
 	public List<StoredLock> findAll(String prefix, int limit) {
-		return read(prefix, (session) -> session.readAll(this.connection.path(prefix), limit));
+		return read((session) -> session.readAll(this.connection.path(prefix), limit));
 	}
 
 	@Override
 	public @Nullable StoredLock find(String name) {
-		return read(name, (session) -> {
+		return read((session) -> {
 			session.await(session.sync());
 			return session.await(session.readAny(this.connection.path(name)));
 		}).orElse(null);
 	}
 
-	private <T> T read(String name, ThrowingFunction<ZooKeeperSession, T> request) {
+	private <T> T read(ThrowingFunction<ZooKeeperSession, T> request) {
 		this.connection.awaitConnected();
 		try {
 			return request.applyWithException(this.connection.session());
 		}
 		catch (Exception ex) {
-			throw this.connection.failure(ex, "The lock holders cannot be read", this.connection.path(name));
+			throw this.connection.failure(ex, "The lock holders cannot be read");
 		}
 	}
 

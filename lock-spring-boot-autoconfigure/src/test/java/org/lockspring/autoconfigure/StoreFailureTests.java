@@ -127,7 +127,9 @@ class StoreFailureTests {
 				throw thrown;
 			})).isSameAs(thrown);
 			await().until(() -> warnings(output, before).size() == 1);
-			assertThat(warnings(output, before).get(0)).contains("'k'", "could not be released");
+			assertThat(warnings(output, before).get(0)).containsOnlyOnce("'k'")
+				.containsOnlyOnce("could not be released")
+				.doesNotContain("{k}");
 			this.redis.restart();
 			assertThat(instance.locks().<String, RuntimeException>execute(request, (lease) -> {
 				this.redis.kill();

@@ -107,7 +107,8 @@ final class LeaseLoss {
 	}
 
 	void renewed(@Nullable Throwable failure) {
-		this.renewal = (failure != null) ? ". Its last renewal has failed: " + LockCoordinator.cause(failure) : "";
+		this.renewal = (failure != null) ? ". Its last renewal has failed: "
+				+ StoreFailures.withoutLock(LockCoordinator.cause(failure).toString(), this.request) : "";
 	}
 
 	void countUnlocks(int change) {
