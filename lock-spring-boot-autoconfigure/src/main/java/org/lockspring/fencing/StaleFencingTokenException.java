@@ -1,7 +1,5 @@
 package org.lockspring.fencing;
 
-import org.lockspring.fencing.internal.TokenLimit;
-
 /**
  * Thrown when a guard refuses a fencing token. Usually, the guard has accepted a newer
  * token: the caller's lease has ended, and another caller has acquired the lock. A guard
@@ -30,8 +28,7 @@ public class StaleFencingTokenException extends RuntimeException {
 	 * @param reason why it was refused, a clause that completes the message
 	 */
 	public StaleFencingTokenException(String resource, FencingToken presented, FencingToken newest, String reason) {
-		super("'%s' refused fencing token %s, its newest is %s: %s%s".formatted(resource, presented, newest, reason,
-				TokenLimit.explain(presented, newest)));
+		super("'%s' refused fencing token %s, its newest is %s: %s".formatted(resource, presented, newest, reason));
 		this.resource = resource;
 		this.presented = presented;
 		this.newest = newest;

@@ -151,7 +151,7 @@ public final class FencedDocuments {
 			throw new IllegalStateException(
 					name + " was not claimed by this holder. Call claim(...) before you read it");
 		}
-		throw FenceCollection.stale(name, token, fence);
+		throw FenceCollection.stale(name, token, fence, "remove the document's field '" + FENCE + "'");
 	}
 
 }

@@ -25,7 +25,7 @@ enum RedisFailure {
 					+ "lock.namespace, and PUBLISH, SUBSCRIBE and UNSUBSCRIBE on its channels. Shared locks also "
 					+ "need ZADD, ZREM, ZSCORE, ZREVRANGE and ZREMRANGEBYSCORE"),
 
-	NO_LOGIN("NOAUTH|WRONGPASS", "Set spring.data.redis.username and spring.data.redis.password"),
+	NO_LOGIN("NOAUTH|WRONGPASS", "Check spring.data.redis.username and spring.data.redis.password"),
 
 	WRONG_TYPE("WRONGTYPE",
 			"Something else uses this key. Set lock.namespace to a prefix of its own, or remove the key. "

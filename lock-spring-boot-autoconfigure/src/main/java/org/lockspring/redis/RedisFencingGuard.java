@@ -12,6 +12,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.fencing.internal.TokenLimit;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.dao.DataAccessException;
@@ -166,9 +167,10 @@ public final class RedisFencingGuard implements FencingGuard, AopInfrastructureB
 	}
 
 	static StaleFencingTokenException stale(String resource, FencingToken token, FencingToken newest) {
-		return new StaleFencingTokenException(resource, token, newest,
-				newest.isNewerThan(token) ? "a later acquisition has claimed it, so this lease has ended"
-						: "two acquisitions have the same token, so the locks do not exclude each other");
+		return new StaleFencingTokenException(resource, token, newest, newest.isNewerThan(token)
+				? "a later acquisition has claimed it, so this lease has ended"
+						+ TokenLimit.recovery(token, newest, "delete the resource's key that ends with ':claim'")
+				: "two acquisitions have the same token, so the locks do not exclude each other");
 	}
 
 }

@@ -73,7 +73,7 @@ class LockScheduleTests {
 			.run((context) -> assertThat(Locks.warnings(output)).singleElement()
 				.asString()
 				.contains("Another#run()", "fixed rate")
-				.doesNotContain("Waiting#run()"));
+				.doesNotContain("Waiting#run()", "pool.size", "spring.threads.virtual.enabled"));
 	}
 
 	private static ApplicationContextRunner scheduling(Class<?>... beans) {

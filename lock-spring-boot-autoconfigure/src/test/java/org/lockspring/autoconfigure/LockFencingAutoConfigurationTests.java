@@ -192,7 +192,8 @@ class LockFencingAutoConfigurationTests {
 						.execute(REQUEST,
 								(lease) -> transaction
 									.execute((status) -> jdbc.update("INSERT INTO unguarded VALUES (1)"))))
-					.withMessageContainingAll("no fencing guard watches its data", "lock.fencing.jdbc.data-source");
+					.withMessageContainingAll("no fencing guard watches its data", "lock.fencing.jdbc.data-source")
+					.withMessageNotContainingAny("MongoDB", "JTA");
 			});
 	}
 

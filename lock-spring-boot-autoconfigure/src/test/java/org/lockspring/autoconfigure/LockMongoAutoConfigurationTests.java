@@ -96,7 +96,10 @@ class LockMongoAutoConfigurationTests {
 		this.mongo.insert(new Account("a", 0));
 		DriverManagerDataSource sql = h2(UUID.randomUUID().toString());
 		ApplicationContextRunner unguarded = this.runner.withPropertyValues("lock.fencing.mongodb.enabled=false");
-		unguarded.run((context) -> assertRefused(() -> context.getBean(Bank.class).deposit(1)));
+		unguarded.run((context) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> context.getBean(Bank.class).deposit(1))
+			.withMessageContainingAll("no fencing guard watches", "lock.fencing.mongodb.enabled")
+			.withMessageNotContaining("JdbcFencingGuard"));
 		unguarded.withBean(DriverManagerDataSource.class, () -> sql)
 			.withBean(TransactionTemplate.class, () -> new TransactionTemplate(new JdbcTransactionManager(sql)))
 			.run((context) -> assertRefused(

@@ -106,7 +106,7 @@ public abstract class OversizedTokenContract {
 
 	/** Run the statement that ends the message of an exception. */
 	protected static void recover(DataSource database, Throwable failure) {
-		assertThat(failure).hasMessageContaining("run: ");
+		assertThat(failure).hasMessageContaining("run: ").hasMessageNotContainingAny("MongoDB", "heal");
 		new JdbcTemplate(database).execute(failure.getMessage().replaceFirst("(?s).*run: ", ""));
 	}
 

@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.backend.Acquisition;
@@ -56,7 +59,20 @@ class LostCounterTests {
 		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
 		assertThatExceptionOfType(FencingTokenRegressionException.class)
 			.isThrownBy(() -> locks(this.store, false).execute(REQUEST, (lease) -> fail("ran")))
-			.withMessageContainingAll(NAME, String.valueOf(AHEAD), "lost its counter", "lock.fencing.heal=true");
+			.withMessageContainingAll(NAME, String.valueOf(AHEAD), "lost its counter", "lock.fencing.heal=true")
+			.withMessageNotContainingAny("etcd", "ZooKeeper");
+	}
+
+	@Tag("extended")
+	@ParameterizedTest
+	@CsvSource({ "etcd, false", "zookeeper, false", "unraisable, true" })
+	void healingIsNotAdvisedIfItIsOnOrCannotWork(String store, boolean repairs) {
+		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
+		assertThatExceptionOfType(FencingTokenRegressionException.class)
+			.isThrownBy(
+					() -> locks(new Unraisable(store, this.store), repairs).execute(REQUEST, (lease) -> fail("ran")))
+			.withMessageContaining("delete the tokens of '" + store + "'")
+			.withMessageNotContaining("lock.fencing.heal");
 	}
 
 	@Test
@@ -102,8 +118,8 @@ class LostCounterTests {
 	@Test
 	void storeWhoseTokensCannotBeRaisedIsNamed() {
 		this.guard.claim(NAME, new FencingToken(AHEAD, "before"));
-		assertThatExceptionOfType(FencingTokenRegressionException.class)
-			.isThrownBy(() -> locks(new Unraisable(this.store), true).execute(REQUEST, (lease) -> fail("ran")))
+		assertThatExceptionOfType(FencingTokenRegressionException.class).isThrownBy(
+				() -> locks(new Unraisable("unraisable", this.store), true).execute(REQUEST, (lease) -> fail("ran")))
 			.satisfies((ex) -> assertThat(ex.getSuppressed()).extracting(Throwable::getMessage)
 				.contains("The tokens of the backend 'unraisable' cannot be raised"));
 	}
@@ -131,12 +147,7 @@ class LostCounterTests {
 	}
 
 	/** Numbers its locks itself, as etcd and ZooKeeper do. */
-	private record Unraisable(LockBackend store) implements LockBackend {
-
-		@Override
-		public String name() {
-			return "unraisable";
-		}
+	private record Unraisable(String name, LockBackend store) implements LockBackend {
 
 		@Override
 		public boolean supports(LockMode mode) {

@@ -1,5 +1,7 @@
 package org.lockspring.fencing.internal;
 
+import java.util.Optional;
+
 import org.lockspring.fencing.FencingToken;
 
 /**
@@ -16,6 +18,8 @@ public final class TokenLimit {
 	/** The clock in microseconds in the year 2112. Redis raises no counter this far. */
 	private static final long BEYOND_CLOCK = 1L << 52;
 
+	private static final String TOO_LARGE = "the newest token is too large to come from a lock store. Stop its sender, and ";
+
 	private TokenLimit() {
 	}
 
@@ -26,28 +30,28 @@ public final class TokenLimit {
 	 */
 	public static void requireRoomAbove(long token) {
 		if (token >= MAX_RAISED) {
-			throw new IllegalArgumentException("A fencing counter cannot be raised to %d, because it could overflow. %s"
-				.formatted(token, recovery(token)));
+			throw new IllegalArgumentException(
+					"A fencing counter cannot be raised to %d, because it could overflow".formatted(token));
 		}
 	}
 
 	/**
 	 * Return the sentences that follow the reason of a refusal; empty if later tokens can
 	 * overtake the newest one.
+	 * @param deletion how to delete the newest token from this guard, as a command
 	 */
-	public static String explain(FencingToken presented, FencingToken newest) {
+	public static String recovery(FencingToken presented, FencingToken newest, String deletion) {
 		// Two large tokens that are close together come from the same counter
 		boolean outOfReach = newest.value() >= BEYOND_CLOCK
 				&& (presented.value() < BEYOND_CLOCK || newest.value() - presented.value() >= BEYOND_CLOCK);
-		return outOfReach ? ". However, the newest token is too large to come from a lock store, and "
-				+ "lock.fencing.heal may be unable to overtake it. " + recovery(newest.value()) : "";
+		return outOfReach ? ". However, " + TOO_LARGE + deletion : "";
 	}
 
-	private static String recovery(long token) {
-		return "Stop the sender of that token, and remove it from the guarded resource. In Redis, delete the "
-				+ "resource's key that ends with ':claim'. In MongoDB, remove the document's field 'fence', "
-				+ "or the token's document in the collection lock_fence. "
-				+ "In a database, run: DELETE FROM lock_fence WHERE token = " + token;
+	/** Return the recovery that a guard has named in its refusal, as a clause. */
+	public static Optional<String> recoveryIn(RuntimeException refusal) {
+		String message = String.valueOf(refusal.getMessage());
+		int start = message.lastIndexOf(TOO_LARGE);
+		return (start < 0) ? Optional.empty() : Optional.of(message.substring(start));
 	}
 
 }

@@ -90,7 +90,7 @@ public final class LockFailure {
 		}
 		for (Throwable cause = error; cause != null; cause = cause.getCause()) {
 			if (cause instanceof SQLException sql && LOGIN.matcher(state(sql) + " " + sql.getErrorCode()).matches()) {
-				remedy = "Set spring.datasource.username and spring.datasource.password";
+				remedy = "Check spring.datasource.username and spring.datasource.password";
 			}
 		}
 		String message = what + ": " + error.getMessage() + ". ";
@@ -102,7 +102,10 @@ public final class LockFailure {
 		}
 		if (ex instanceof CannotGetJdbcConnectionException) {
 			advice += ". If it accepts connections, limit the wait for silent ones: on a Druid pool, a shared "
-					+ "pool or a @LockDataSource, set PostgreSQL's loginTimeout and the pool's validation timeout";
+					+ "pool or a @LockDataSource, set the driver's "
+					+ ((database != null && database.dialect().supports("PostgreSQL")) ? "loginTimeout"
+							: "connect timeout")
+					+ " and the pool's validation timeout";
 		}
 		return (remedy != null) ? new LockUnavailableException(message + remedy, error, false)
 				: new LockUnavailableException(message + advice, error, true);

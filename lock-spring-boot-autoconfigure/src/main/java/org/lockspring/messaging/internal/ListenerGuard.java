@@ -264,10 +264,10 @@ public final class ListenerGuard implements AutoCloseable {
 	}
 
 	/** Log a waiting message that its container has acknowledged on arrival. */
-	public void abandon(Throwable failure) {
+	public void abandon(Throwable failure, String remedy) {
 		logger.error(("A message of %s is lost: its container has stopped while it waited for a lock, and the broker "
-				+ "does not deliver it again. Use a transacted JMS session, or RabbitMQ's acknowledge mode AUTO")
-			.formatted(this.sources), failure);
+				+ "does not deliver it again. %s")
+			.formatted(this.sources, remedy), failure);
 	}
 
 	/** Return whether the wait is a long one, and another instance could take over. */

@@ -27,6 +27,7 @@ import org.bson.types.ObjectId;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.StoredOwner;
+import org.lockspring.fencing.internal.TokenLimit;
 
 import static org.lockspring.mongodb.internal.Expressions.call;
 import static org.lockspring.mongodb.internal.Expressions.literal;
@@ -98,11 +99,21 @@ public record FenceCollection(MongoDatabase database, Duration timeout, Duration
 		}
 	}
 
-	/** Return the refusal of a token by the fields {@code token} and {@code owner}. */
-	public static StaleFencingTokenException stale(String resource, FencingToken token, Document fence) {
+	private static StaleFencingTokenException stale(String resource, FencingToken token, Document fence) {
+		return stale(resource, token, fence, "delete its document from the collection " + NAME);
+	}
+
+	/**
+	 * Return the refusal of a token by the fields {@code token} and {@code owner}.
+	 * @param deletion how to delete these fields, as a command
+	 */
+	public static StaleFencingTokenException stale(String resource, FencingToken token, Document fence,
+			String deletion) {
 		FencingToken newest = new FencingToken(fence.get("token", Number.class).longValue(), fence.get("owner", ""));
 		return new StaleFencingTokenException(resource, token, newest,
-				newest.isNewerThan(token) ? "a later acquisition has claimed it, so this lease has ended"
+				newest.isNewerThan(token)
+						? "a later acquisition has claimed it, so this lease has ended"
+								+ TokenLimit.recovery(token, newest, deletion)
 						: "two acquisitions have the same token, so the locks do not exclude each other");
 	}
 

@@ -11,6 +11,7 @@ import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.FencingTokenRegressionException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.StoredOwner;
+import org.lockspring.fencing.internal.TokenLimit;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
@@ -135,7 +136,8 @@ public record FenceClaim(String resource, FencingToken token, String namespace, 
 		}
 		if (row.number(0) > this.token.value()) {
 			throw new StaleFencingTokenException(this.resource, this.token, newest(row),
-					"a later acquisition has claimed it, so this lease has ended");
+					"a later acquisition has claimed it, so this lease has ended" + TokenLimit.recovery(this.token,
+							newest(row), "run: DELETE FROM " + table + " WHERE token = " + row.number(0)));
 		}
 		if (!isIn(row)) {
 			String reason = ("two acquisitions, '%s' and '%s', have the same token. The store of the locks repeats its "

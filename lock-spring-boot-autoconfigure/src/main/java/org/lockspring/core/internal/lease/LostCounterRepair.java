@@ -1,5 +1,7 @@
 package org.lockspring.core.internal.lease;
 
+import java.util.Set;
+
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
@@ -24,6 +26,22 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 public record LostCounterRepair(LockBackends backends) implements LeaseHooks, AopInfrastructureBean {
 
 	private static final Log logger = LogFactory.getLog(LostCounterRepair.class);
+
+	/** The built-in stores whose tokens are numbers that only the server assigns. */
+	private static final Set<String> UNRAISABLE = Set.of("etcd", "zookeeper");
+
+	/** Return the fix for a lost counter that applies to the store and the settings. */
+	static String remedy(LockEngine engine) {
+		String store = engine.coordinator().backends().require(LockMode.CORRECTNESS).name();
+		String reset = "all instances, and delete the tokens of '%s' from lock_fence, or wherever your guard keeps them"
+			.formatted(store);
+		if (UNRAISABLE.contains(store)) {
+			return "Stop " + reset;
+		}
+		return engine.participants(LostCounterRepair.class).findAny().isPresent()
+				? "The library tries to raise it. If this error recurs, stop " + reset
+				: "Set lock.fencing.heal=true, which raises it";
+	}
 
 	@Override
 	public boolean recovers(Throwable refusal) {

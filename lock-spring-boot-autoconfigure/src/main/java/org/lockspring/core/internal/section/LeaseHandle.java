@@ -117,6 +117,11 @@ public record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Sc
 	}
 
 	@Override
+	public String lostCounterRemedy() {
+		return this.lease.lostCounterRemedy();
+	}
+
+	@Override
 	public void lose(RuntimeException cause) {
 		this.lease.lose(cause);
 	}

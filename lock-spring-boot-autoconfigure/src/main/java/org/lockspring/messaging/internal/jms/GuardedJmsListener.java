@@ -115,7 +115,7 @@ public final class GuardedJmsListener implements SessionAwareMessageListener<Mes
 				}
 				if (stopped) {
 					if (!manual && !transacted) {
-						guard.abandon(ex);
+						guard.abandon(ex, "Use a transacted session");
 					}
 					throw ex;
 				}

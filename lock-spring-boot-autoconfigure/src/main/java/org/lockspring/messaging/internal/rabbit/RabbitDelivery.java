@@ -141,7 +141,7 @@ final class RabbitDelivery {
 				case REPEAT -> {
 					if (!this.guard.pause(failure, this.transacted) || !this.settlements.isOpen()) {
 						if (this.mode.isAutoAck()) {
-							this.guard.abandon(failure);
+							this.guard.abandon(failure, "Use the acknowledge mode AUTO");
 						}
 						throw requeuing(failure, open);
 					}
