@@ -3,7 +3,11 @@ package org.lockspring.autoconfigure;
 import org.lockspring.InvalidLockDefinitionException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 
+/** Comes first, because no other analyzer shows the remedy. */
+@Order(Ordered.HIGHEST_PRECEDENCE)
 class InvalidLockDefinitionFailureAnalyzer extends AbstractFailureAnalyzer<InvalidLockDefinitionException> {
 
 	@Override

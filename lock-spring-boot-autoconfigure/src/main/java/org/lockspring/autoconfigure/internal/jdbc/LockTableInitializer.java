@@ -73,10 +73,11 @@ public final class LockTableInitializer extends DataSourceScriptDatabaseInitiali
 		}
 	}
 
-	private static IllegalStateException unreachable(SQLException ex) {
-		return new IllegalStateException(
-				"The tables of the locks cannot be created: " + ex.getMessage()
-						+ " (To start without the database, as in a training run, set lock.tables.initialize=never.)",
+	private static InvalidLockDefinitionException unreachable(SQLException ex) {
+		return new InvalidLockDefinitionException("lock.tables.initialize",
+				"the tables of the locks cannot be created: " + ex.getMessage(),
+				"Check spring.datasource.* and the server. To start without the database, as in a training run, set "
+						+ "lock.tables.initialize=never",
 				ex);
 	}
 
