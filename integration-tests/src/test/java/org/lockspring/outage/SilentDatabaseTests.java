@@ -60,7 +60,8 @@ class SilentDatabaseTests {
 			relay.cutAll();
 			await().untilAsserted(
 					() -> assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(() -> call(locks))
-						.withMessageContaining("loginTimeout"));
+						.withMessageContaining(
+								this.database.getUrl().contains("postgresql") ? "loginTimeout" : "connect timeout"));
 			await().until(() -> relay.connections() > 0);
 			relay.silence();
 			assertThat(recover(locks)).isLessThanOrEqualTo(3);

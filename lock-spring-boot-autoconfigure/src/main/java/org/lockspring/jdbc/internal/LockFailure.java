@@ -9,6 +9,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
+import org.lockspring.sql.internal.BuiltInDialects;
 
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
@@ -103,7 +104,7 @@ public final class LockFailure {
 		if (ex instanceof CannotGetJdbcConnectionException) {
 			advice += ". If it accepts connections, limit the wait for silent ones: on a Druid pool, a shared "
 					+ "pool or a @LockDataSource, set the driver's "
-					+ ((database != null && database.dialect().supports("PostgreSQL")) ? "loginTimeout"
+					+ ((database != null && BuiltInDialects.isPostgreSql(database.dialect())) ? "loginTimeout"
 							: "connect timeout")
 					+ " and the pool's validation timeout";
 		}

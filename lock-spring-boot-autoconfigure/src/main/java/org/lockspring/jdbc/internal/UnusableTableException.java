@@ -7,6 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlError;
+import org.lockspring.sql.internal.BuiltInDialects;
 
 import org.springframework.jdbc.BadSqlGrammarException;
 
@@ -59,7 +60,7 @@ public final class UnusableTableException extends BadSqlGrammarException {
 			return ("Druid's wall filter refuses this statement of the library. Below "
 					+ "spring.datasource.druid.filter.wall.config, set strict-syntax-check=false%s. That relaxes the "
 					+ "filter for your own statements too")
-				.formatted(this.database.dialect().supports("PostgreSQL") ? " and function-check=false" : "");
+				.formatted(BuiltInDialects.isPostgreSql(this.database.dialect()) ? " and function-check=false" : "");
 		}
 		return switch (this.error) {
 			case MISSING_TABLE -> TableKind.creationRemedy(List.of(table), this.database);
