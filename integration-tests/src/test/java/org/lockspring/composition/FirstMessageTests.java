@@ -118,12 +118,12 @@ class FirstMessageTests {
 	}
 
 	@Test
-	void testWithoutRedisIsAdvisedToDisableTheLocks() {
+	void testWithoutRedisIsAdvisedToKeepTheLocksInMemory() {
 		ApplicationContextRunner test = withRedis(FreePorts.next());
 
 		test.run((context) -> assertThatExceptionOfType(LockUnavailableException.class)
 			.isThrownBy(context.getBean(Jobs.class)::work)
-			.withMessageContainingAll("spring.data.redis.*", "lock.enabled=false"));
+			.withMessageContainingAll("spring.data.redis.*", "@AutoConfigureLocks"));
 		test.withPropertyValues("lock.enabled=false")
 			.run((context) -> assertThat(context.getBean(Jobs.class).work()).isTrue());
 	}

@@ -31,14 +31,14 @@ class ClaimTimeoutAdviceTests {
 	@Test
 	@UsesServer("postgresql")
 	void takeoversThatAreOnAreNotAdvised() throws SQLException {
-		assertThat(refusal(Engine.POSTGRESQL.freshDatabase(), true)).contains("end it in the database")
+		assertThat(refusal(Engine.POSTGRESQL.freshDatabase(), true)).contains("pg_terminate_backend")
 			.doesNotContain(TAKEOVERS, "neighboring key");
 	}
 
 	@Test
 	void databaseWithoutTakeoversIsNotAdvisedThem() throws SQLException {
 		assertThat(refusal(new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID(), "sa", ""), false))
-			.contains("end it in the database")
+			.contains("ABORT_SESSION")
 			.doesNotContain(TAKEOVERS, "neighboring key");
 	}
 

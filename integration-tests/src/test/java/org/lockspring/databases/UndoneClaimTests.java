@@ -140,8 +140,8 @@ class UndoneClaimTests {
 
 		private boolean claimAsANewerHolder(String key) {
 			return CompletableFuture
-				.supplyAsync(() -> this.observer
-					.update("UPDATE lock_fence SET token = token * 2 WHERE resource LIKE ?", "%" + key + "%"))
+				.supplyAsync(() -> this.observer.update("UPDATE lock_fence SET token = token * 2 WHERE resource LIKE ?",
+						"%" + key + "%"))
 				.join() > 0;
 		}
 

@@ -155,7 +155,7 @@ public final class MemoryLockBackend implements LockBackend, AopInfrastructureBe
 
 	@Override
 	public List<Assumption> assumptions(LockMode mode) {
-		return List.of(Assumption.unchecked("Only this process acquires these locks"));
+		return List.of(Assumption.unchecked("single-process", "Only this process acquires these locks"));
 	}
 
 	@Override
