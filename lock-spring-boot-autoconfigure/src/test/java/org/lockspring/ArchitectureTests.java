@@ -110,7 +110,7 @@ class ArchitectureTests {
 			Map.entry(List.of("org.testcontainers..", "org.springframework.test.."), Set.of()),
 			Map.entry(List.of("io.micrometer.common..", "io.micrometer.observation.."), Set.of("observation")),
 			Map.entry(List.of("io.micrometer.context.."), Set.of("core")),
-			Map.entry(List.of("io.micrometer.core.."), Set.of("actuate")),
+			Map.entry(List.of("io.micrometer.core.."), Set.of("actuate", "observation")),
 			Map.entry(List.of("org.springframework.web..", "org.springframework.http..", "jakarta.servlet.."),
 					Set.of("web")),
 			Map.entry(List.of("org.springframework.boot.."), Set.of("actuate", "messaging")),

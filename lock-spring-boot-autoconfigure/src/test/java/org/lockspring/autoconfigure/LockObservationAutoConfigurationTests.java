@@ -1,8 +1,13 @@
 package org.lockspring.autoconfigure;
 
+import java.util.function.IntSupplier;
+
 import io.micrometer.common.KeyValues;
 import io.micrometer.core.instrument.MeterRegistry;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.observation.LockObservationContext;
@@ -43,6 +48,24 @@ class LockObservationAutoConfigurationTests {
 				.tags("name", "order:{id}", "backend", "memory", "outcome", "released")
 				.timer()
 				.count()).isEqualTo(2);
+		});
+	}
+
+	/** The properties of older versions for what Spring Boot 4.2 does by default. */
+	@Tag("extended")
+	@ParameterizedTest
+	@ValueSource(strings = { "spring.application.name=defaults",
+			"management.metrics.observations.ignored-meters=long_task_timer",
+			"management.observations.long-task-timer.enabled=false" })
+	void aHolderIsCountedOnceWhileItIsActive(String property) {
+		this.measured.withPropertyValues(property).run((context) -> {
+			MeterRegistry meters = context.getBean(MeterRegistry.class);
+			IntSupplier active = () -> meters.get("lock.hold.active")
+				.tag("backend", "memory")
+				.longTaskTimer()
+				.activeTasks();
+			context.getBean(LockTemplate.class).execute("order", (lease) -> assertThat(active.getAsInt()).isOne());
+			assertThat(active.getAsInt()).isZero();
 		});
 	}
 
