@@ -208,6 +208,10 @@
 				</dependency>
 				<dependency>
 					<groupId>org.springframework</groupId>
+					<artifactId>spring-test</artifactId>
+				</dependency>
+				<dependency>
+					<groupId>org.springframework</groupId>
 					<artifactId>spring-webmvc</artifactId>
 				</dependency>
 				<dependency>
