@@ -3,6 +3,7 @@ package org.lockspring.autoconfigure;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 import com.mongodb.TransactionOptions;
@@ -13,6 +14,7 @@ import org.bson.Document;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
@@ -250,11 +252,15 @@ class LockMongoAutoConfigurationTests {
 					assertThat(context).hasSingleBean(guard);
 				}
 				TransactionTemplate jdbc = context.getBean(TransactionTemplate.class);
-				context.getBean(Bank.class)
-					.deposit(1, () -> jdbc.executeWithoutResult((status) -> new JdbcTemplate(sql).execute("SELECT 1")));
+				AtomicLong token = new AtomicLong();
+				context.getBean(Bank.class).deposit(1, () -> {
+					token.set(CurrentLock.fencingToken().value());
+					jdbc.executeWithoutResult((status) -> new JdbcTemplate(sql).execute("SELECT 1"));
+				});
 				assertThat(new JdbcTemplate(sql).queryForList("SELECT token FROM lock_fence", Long.class))
-					.containsOnly(1L);
-				assertThat(this.mongo.getCollection("lock_fence").distinct("token", Long.class)).containsOnly(1L);
+					.containsOnly(token.get());
+				assertThat(this.mongo.getCollection("lock_fence").distinct("token", Long.class))
+					.containsOnly(token.get());
 				assertThat(balance()).isOne();
 			});
 	}
