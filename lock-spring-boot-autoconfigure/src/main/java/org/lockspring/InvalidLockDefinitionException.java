@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @since 0.1.0
  */
+@SuppressWarnings("this-escape") // addSuppressed is final
 public class InvalidLockDefinitionException extends LockException {
 
 	private final String subject;
