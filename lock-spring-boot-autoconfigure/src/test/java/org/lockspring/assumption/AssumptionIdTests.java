@@ -67,6 +67,7 @@ class AssumptionIdTests {
 	}
 
 	/** A check has logged its results when the next one has replaced them. */
+	@SuppressWarnings("ReferenceEquality") // two checks have equal results
 	private static LockAssumptions checked(AssertableApplicationContext context) {
 		LockAssumptions assumptions = context.getBean(LockAssumptions.class);
 		assumptions.use(LockMode.EFFICIENCY);
