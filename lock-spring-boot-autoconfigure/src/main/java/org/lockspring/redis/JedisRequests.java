@@ -2,6 +2,7 @@ package org.lockspring.redis;
 
 import java.util.Optional;
 
+import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.commands.StringBinaryCommands;
 import redis.clients.jedis.params.SetParams;
 
@@ -20,7 +21,25 @@ final class JedisRequests {
 		if (!(connection.getNativeConnection() instanceof StringBinaryCommands jedis)) {
 			throw new UnsupportedOperationException("The connection does not expose its commands");
 		}
-		return Optional.ofNullable(jedis.setGet(key, value, new SetParams().nx().px(ttlMillis)));
+		return Optional.ofNullable(jedis.setGet(key, value, new IfAbsent(ttlMillis)));
+	}
+
+	/**
+	 * Jedis 6.0 has another signature of {@code SetParams.px} than all other versions.
+	 */
+	private static final class IfAbsent extends SetParams {
+
+		private final long ttlMillis;
+
+		IfAbsent(long ttlMillis) {
+			this.ttlMillis = ttlMillis;
+		}
+
+		@Override
+		public void addParams(CommandArguments arguments) {
+			arguments.addObjects("NX", "PX", Long.toString(this.ttlMillis));
+		}
+
 	}
 
 }
