@@ -129,11 +129,13 @@ final class MongoStore implements Store {
 		restart(0, Memory.WITHOUT_THE_LAST);
 	}
 
+	/** A member that steps down or rolls back closes its connections. */
 	private void stopReplication(String mode) {
+		Document command = new Document("configureFailPoint", "stopReplProducer").append("mode", mode);
 		this.members.stream()
-			.filter((member) -> !member.equals(this.victim))
-			.forEach((member) -> member
-				.admin(new Document("configureFailPoint", "stopReplProducer").append("mode", mode)));
+			.filter((secondary) -> !secondary.equals(this.victim))
+			.forEach((secondary) -> await("member that accepts a fail point",
+					(member) -> member.equals(secondary) && !member.admin(command).isEmpty()));
 	}
 
 	private void electAnother() {
