@@ -40,6 +40,15 @@ class QuartzJobTests {
 	}
 
 	@Test
+	void jobOfTheGuideIsSkippedRightAfterItsRun() {
+		Locks.application(Quartz.class).run((context) -> {
+			fire(context, ReportJob.class);
+			fire(context, ReportJob.class);
+			assertThat(context.getBean(RecordingBackend.class).acquired()).containsExactly("report");
+		});
+	}
+
+	@Test
 	void callOnThisIsRefusedAtEachRun() {
 		Locks.application(Quartz.class).run((context) -> {
 			for (int run = 0; run < 2; run++) {
@@ -121,6 +130,16 @@ class QuartzJobTests {
 		@Override
 		@DistributedLock("report")
 		protected void executeInternal(JobExecutionContext context) {
+		}
+
+	}
+
+	public static class ReportJob extends QuartzJobBean {
+
+		@Override
+		@DistributedLock(key = "report", minHold = "10s", waitTime = "0s", onBusy = OnBusy.SKIP)
+		protected void executeInternal(JobExecutionContext context) {
+			// write the report
 		}
 
 	}
