@@ -42,7 +42,7 @@
 	</modules>
 
 	<properties>
-		<!-- The web address of the public Git repository. A release needs it: see docs/internals/releasing.md -->
+		<!-- The web address of the public Git repository. A release needs it: see docs/internals/testing.md -->
 		<repository.url/>
 		<java.version>17</java.version>
 		<project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -493,7 +493,7 @@
 			</properties>
 		</profile>
 		<profile>
-			<!-- Builds and signs the bundle of a release, and uploads nothing: see docs/internals/releasing.md -->
+			<!-- Builds and signs the bundle of a release, and uploads nothing: see docs/internals/testing.md -->
 			<id>release</id>
 			<properties>
 				<skipTests>true</skipTests>

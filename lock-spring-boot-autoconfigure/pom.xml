@@ -314,7 +314,7 @@
 						</goals>
 					</execution>
 					<execution>
-						<!-- For the authors of dialects: see docs/reference/custom-backend.md -->
+						<!-- For the authors of dialects: see docs/reference/extending.md -->
 						<id>sql-contract</id>
 						<goals>
 							<goal>test-jar</goal>
@@ -333,7 +333,7 @@
 						</configuration>
 					</execution>
 					<execution>
-						<!-- For the authors of backends: see docs/reference/custom-backend.md and BackendContractJarTests -->
+						<!-- For the authors of backends: see docs/reference/extending.md and BackendContractJarTests -->
 						<id>backend-contract</id>
 						<goals>
 							<goal>test-jar</goal>

@@ -102,7 +102,7 @@ class LockRetryPredicateTests {
 					&& !type.getModifiers().contains(JavaModifier.ABSTRACT))
 			.map(JavaClass::getName)
 			.toList();
-		assertThat(exceptions).as("add a new exception to LockFailures and docs/reference/exceptions.md")
+		assertThat(exceptions).as("add a new exception to LockFailures and docs/failures.md")
 			.contains(LockLostException.class.getName())
 			.isSubsetOf(
 					LockFailures.all().stream().map((failure) -> failure.exception().getClass().getName()).toList());

@@ -21,7 +21,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Counts the requests to the database of common jobs, with JPA, open-in-view and the
- * README's settings. {@code performance.md} publishes these numbers.
+ * README's settings. {@code measurements.md} publishes these numbers.
  */
 @Tag("slow")
 class RequestCountTests {

@@ -11,8 +11,6 @@ import java.util.stream.Stream;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockUnavailableException;
@@ -36,7 +34,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
-/** The examples of {@code reference/annotation.md}, and the tables of key forms. */
+/** The examples of {@code reference/annotation.md}. */
 @Import({ AnnotationExamplesTests.Forms.class, AnnotationExamplesTests.Keys.class,
 		AnnotationExamplesTests.Tenants.class, AnnotationExamplesTests.Shop.class, AnnotationExamplesTests.Stock.class,
 		AnnotationExamplesTests.Invoices.class, AnnotationExamplesTests.Reports.class,
@@ -53,7 +51,7 @@ class AnnotationExamplesTests extends ExampleFixture {
 	}
 
 	@Test
-	void eachFormOfAKeyLocksWhatTheGuideSays(@Autowired Forms forms) throws Throwable {
+	void eachFormOfAKeyLocksWhatTheTableSays(@Autowired Forms forms) throws Throwable {
 		assertNeeds("nightly-report", forms::literal);
 		assertNeeds("order:7", () -> forms.template(7));
 		assertNeeds("order:7", () -> forms.expression(new Order(7)));
@@ -63,14 +61,13 @@ class AnnotationExamplesTests extends ExampleFixture {
 		assertNeeds("order:8", () -> forms.projection(List.of(7L, 8L)));
 	}
 
-	@ParameterizedTest
-	@ValueSource(strings = { "README.md", "docs/guide/first-lock.md" })
-	void tableOfFormsHasOnlyTestedKeys(String page) {
+	@Test
+	void tableOfFormsHasOnlyTestedKeys() {
 		List<String> tested = Stream.of(Forms.class.getDeclaredMethods())
 			.map((method) -> method.getAnnotation(DistributedLock.class).value())
 			.toList();
 		assertThat(Pattern.compile("(?m)^\\|[a-z ]+\\| `\"(.+)\"` \\|")
-			.matcher(Manual.read(Manual.ROOT.resolve(page)))
+			.matcher(Manual.read(Manual.DOCS.resolve("reference/annotation.md")))
 			.results()
 			.map((row) -> row.group(1))).hasSizeGreaterThan(3).isSubsetOf(tested);
 	}

@@ -52,7 +52,7 @@ class DocumentationTests {
 
 	private static final Path EXAMPLES = Path.of("target/examples");
 
-	private static final Path BANK = Path.of("../docs/guide/bank.md");
+	private static final Path BANK = Path.of("../sample-app/bank.md");
 
 	private static final Pattern TYPE = Pattern.compile("(?m)^class (\\w+)");
 

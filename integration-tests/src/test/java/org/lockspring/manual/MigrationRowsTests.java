@@ -70,8 +70,8 @@ import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
 /**
- * The code that the rows of docs/reference/other-libraries.md lead to, when its lock is
- * lost once. Every test also checks that the thread and the key are usable afterwards.
+ * The code that the rows of docs/guide/migration.md lead to, when its lock is lost once.
+ * Every test also checks that the thread and the key are usable afterwards.
  */
 @Tag("extended")
 @UsesServer("h2")

@@ -53,13 +53,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /**
- * Each row of docs/reference/other-libraries.md has a test: here, or where its feature is
- * tested.
+ * Each row about another library in docs/guide/migration.md has a test: here, or where
+ * its feature is tested.
  */
 @Tag("slow")
 class MigrationTablesTests {
 
-	private static final Path PAGE = Path.of("../docs/reference/other-libraries.md");
+	private static final Path PAGE = Path.of("../docs/guide/migration.md");
 
 	/** The start of each row, in the order of the page, and its test. */
 	private static final String ROWS = """
@@ -231,9 +231,10 @@ class MigrationTablesTests {
 		return new LockConfiguration(Instant.now(), "job", LongTtl.VALUE, Duration.ZERO);
 	}
 
-	/** Return the rows of all tables, without their heads. */
+	/** Return the rows of the tables about other libraries, without their heads. */
 	private static List<String> rows() throws IOException {
-		return Files.readString(PAGE)
+		String page = Files.readString(PAGE);
+		return page.substring(page.indexOf("## ShedLock"), page.indexOf("## If it fails"))
 			.replaceAll("(?m)^[|].*\\n[|] ---.*\\n", "")
 			.lines()
 			.filter((line) -> line.startsWith("|"))

@@ -44,6 +44,18 @@ class PropertiesPageTests {
 			.allSatisfy((property) -> assertThat(property).containsKey("description"));
 	}
 
+	@Test
+	void everyPropertyIsAlsoNamedWhereItIsNeeded() {
+		String pages = Manual.files(Manual.DOCS, ".md")
+			.stream()
+			.filter((page) -> !page.equals(PAGE) && !page.startsWith(Manual.DOCS.resolve("internals")))
+			.map(Manual::read)
+			.collect(Collectors.joining());
+		assertThat(Manual.properties()).map(PropertiesPageTests::name)
+			.filteredOn((name) -> !pages.contains(name))
+			.isEmpty();
+	}
+
 	/**
 	 * The general properties, such as {@code lock.ttl}, precede the groups. Properties
 	 * with the same default and description share a row.

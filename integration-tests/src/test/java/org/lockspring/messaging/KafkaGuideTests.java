@@ -43,7 +43,7 @@ import org.springframework.transaction.annotation.Transactional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** The recipe for Kafka in docs/reference/fencing-http.md, with a broker in this JVM. */
+/** The recipe for Kafka in docs/reference/fencing.md, with a broker in this JVM. */
 @Tag("slow")
 @UsesServer("h2")
 @EmbeddedKafka(partitions = 1, topics = "prices")

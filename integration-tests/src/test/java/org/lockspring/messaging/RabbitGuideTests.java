@@ -34,8 +34,7 @@ import static org.mockito.BDDMockito.given;
 import static org.mockito.Mockito.mock;
 
 /**
- * The recipe for RabbitMQ in docs/reference/fencing-http.md. Its test support needs no
- * broker.
+ * The recipe for RabbitMQ in docs/reference/fencing.md. Its test support needs no broker.
  */
 @Tag("slow")
 @UsesServer("h2")

@@ -29,7 +29,7 @@ import org.springframework.stereotype.Component;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** Runs the leaders of docs/guide/jobs.md and docs/reference/leader.md. */
+/** Runs the leaders of docs/guide/jobs.md and docs/reference/jobs.md. */
 @ExtendWith(OutputCaptureExtension.class)
 class LeaderGuideTests {
 
@@ -52,7 +52,7 @@ class LeaderGuideTests {
 	@Test
 	void codeIsThatOfTheGuide() throws IOException {
 		Examples.requireIn(LeaderGuideTests.class, "guide/jobs.md", "Run work on a leader");
-		Examples.requireIn(LeaderGuideTests.class, "reference/leader.md", "In code");
+		Examples.requireIn(LeaderGuideTests.class, "reference/jobs.md", "A leader in code");
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -15,7 +15,7 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Sends the statements of docs/guide/by-hand.md, without a transaction. */
+/** Sends the statements of docs/guide/other-resources.md, without a transaction. */
 @Tag("slow")
 @UsesServer("h2")
 class ColumnRecipeTests extends GuardedResourceContract {
@@ -36,7 +36,7 @@ class ColumnRecipeTests extends GuardedResourceContract {
 
 	private static List<String> statements() {
 		try {
-			return SQL.matcher(Files.readString(Path.of("../docs/guide/by-hand.md")))
+			return SQL.matcher(Files.readString(Path.of("../docs/guide/other-resources.md")))
 				.results()
 				.map((statement) -> statement.group(1))
 				.toList();

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 import org.springframework.dao.OptimisticLockingFailureException;
 
-/** The recipe for object stores in docs/guide/by-hand.md. */
+/** The recipe for object stores in docs/guide/other-resources.md. */
 class ObjectStoreRecipeTests extends GuardedResourceContract {
 
 	@Override

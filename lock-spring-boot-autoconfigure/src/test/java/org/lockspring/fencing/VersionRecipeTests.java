@@ -20,7 +20,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 
-/** The recipe for {@code @Version} in docs/guide/by-hand.md. */
+/** The recipe for {@code @Version} in docs/guide/other-resources.md. */
 @Tag("slow")
 @UsesServer("h2")
 class VersionRecipeTests extends GuardedResourceContract {

@@ -37,7 +37,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** The tables through Flyway and Liquibase, as docs/reference/jdbc.md describes. */
+/** The tables through Flyway and Liquibase, as docs/reference/sql.md describes. */
 @Tag("slow")
 class MigrationToolsTests {
 
@@ -87,7 +87,7 @@ class MigrationToolsTests {
 
 	@Test
 	void manualHasTheSameLines() {
-		assertThat(Path.of("../docs/reference/jdbc.md")).content().contains(INCLUDE, MIGRATION);
+		assertThat(Path.of("../docs/reference/sql.md")).content().contains(INCLUDE, MIGRATION);
 	}
 
 	private static String remedy(ApplicationContextRunner application) {

@@ -26,8 +26,9 @@ public final class Manual {
 
 	public static List<Path> pages() {
 		return Stream
-			.concat(Stream.of("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "sample-app/README.md",
-					"sample-app/laboratory.md")
+			.concat(Stream
+				.of("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "sample-app/README.md",
+						"sample-app/bank.md", "sample-app/laboratory.md")
 				.map(ROOT::resolve), files(DOCS, ".md").stream())
 			.toList();
 	}
