@@ -142,7 +142,7 @@ class ZooKeeperFaultTests {
 		catch (LockUnavailableException ex) {
 			assertThat(ex.isRetryable()).isTrue();
 		}
-		assertThat(this.proxy.cut()).isEqualTo(1);
+		await().untilAsserted(() -> assertThat(this.proxy.cut()).isEqualTo(1));
 		await().until(() -> !this.direct.exists());
 		LockRequest request = LockRequest.of("k").withMode(mode).withWaitTime(LONG);
 		this.process.template.execute(request, (lease) -> null);
