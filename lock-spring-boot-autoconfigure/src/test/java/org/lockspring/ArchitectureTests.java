@@ -392,7 +392,11 @@ class ArchitectureTests {
 			return signature.matches(".*Schedulers.(parallel|single).*")
 					|| (signature.contains("java.time.Duration") && !name.startsWith("block"));
 		}
-		return name.matches("commonPool|parallel|parallelStream|setVirtualThreads");
+		if (name.equals("commonPool")) {
+			// That class only asks whether its caller runs there
+			return !access.getOriginOwner().getSimpleName().equals("CommonPoolWait");
+		}
+		return name.matches("parallel|parallelStream|setVirtualThreads");
 	}
 
 	private static String beanName(JavaMethod method) {

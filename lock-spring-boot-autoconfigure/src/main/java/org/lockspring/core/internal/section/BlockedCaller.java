@@ -27,10 +27,16 @@ public final class BlockedCaller extends SectionCaller {
 	 * @throws InterruptedException if the thread is interrupted while it waits
 	 */
 	public void await(BooleanSupplier done, Runnable cancel) throws InterruptedException {
+		CommonPoolWait pooled = CommonPoolWait.ofCurrentThread(this);
 		try {
 			runTasks();
 			while (!done.getAsBoolean()) {
-				LockSupport.park(this);
+				if (pooled != null) {
+					pooled.park();
+				}
+				else {
+					LockSupport.park(this);
+				}
 				if (Thread.interrupted()) {
 					cancel.run();
 					throw new InterruptedException();

@@ -41,6 +41,10 @@ public abstract class SectionCaller implements Executor {
 	/** Make the caller {@linkplain #runTasks() run its tasks} soon. */
 	abstract void wake();
 
+	final boolean hasTasks() {
+		return !this.tasks.isEmpty();
+	}
+
 	final void runTasks() {
 		for (Runnable task = this.tasks.poll(); task != null; task = this.tasks.poll()) {
 			task.run();
