@@ -95,6 +95,10 @@ final class SmallPrograms {
 				|| program.has(Kind.REPEATING))) {
 			return false;
 		}
+		// Only the release rejects this, as locked-cache-hit
+		if (program.has(Option.CACHEABLE) && program.has(Option.FAIL_ON_MISTAKE)) {
+			return false;
+		}
 		if (program.entry() == Entry.MONO && program.has(Option.TRANSACTIONAL)) {
 			return false;
 		}
