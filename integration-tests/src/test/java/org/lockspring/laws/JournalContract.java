@@ -96,6 +96,9 @@ abstract class JournalContract {
 			ALL_GUARDS: [ READ LOSE RIVAL WRITE ] | lost, nothing committed
 			ALL_GUARDS: [ LOSE RIVAL WRITE_SECOND ] | lost, nothing committed
 			: [ READ LOSE RIVAL STATEMENT ] | lost, nothing committed
+			SYNCHRONIZATION: READ [ READ LOSE RIVAL STATEMENT ] | lost, nothing committed
+			JOOQ OVERTAKEN SYNCHRONIZATION: READ [ STATEMENT ] | lost, nothing committed
+			MYBATIS SYNCHRONIZATION: READ RIVAL [ STATEMENT ] READ | serial
 			OUTER: [ WRITE_NEW REVOKE ] | outcome unknown
 			WITH: [ WRITE LOSE RIVAL WRITE_NEW ] | outcome unknown
 			ONCE REQUIRED: [ ROLLBACK_ONLY ] | transparent

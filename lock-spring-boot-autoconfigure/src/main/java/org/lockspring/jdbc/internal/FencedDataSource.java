@@ -12,11 +12,12 @@ import org.lockspring.internal.RequestCommits;
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The one place that sees the application's statements. It hands out a
- * {@link FencedConnection} under a lock. Without one, it does so only for MySQL and
- * MariaDB, whose snapshots matter to a later lock.
+ * {@link FencedConnection} under a lock, and where a later lock needs one: for the
+ * snapshots of MySQL and MariaDB, and for a connection that Spring keeps for the thread.
  *
  * @see FencedBean
  */
@@ -65,8 +66,10 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	/** Return a connection of the target as the application gets it. */
 	public Connection wrap(Connection connection) {
 		RequestCommits.borrowed();
+		// Spring keeps it, as under SUPPORTS. A manager takes its own before this is true
+		boolean kept = TransactionSynchronizationManager.isSynchronizationActive();
 		// A lazy proxy would connect to answer, so its first statement asks
-		boolean observed = !CurrentLock.leases().isEmpty()
+		boolean observed = kept || !CurrentLock.leases().isEmpty()
 				|| ((connection instanceof ConnectionProxy) ? this.product != Product.OTHER : learn(connection));
 		return observed ? FencedConnection.wrap(connection, this.rules, this::connected) : connection;
 	}

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -50,6 +51,7 @@ import org.springframework.context.support.SimpleThreadScope;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -57,6 +59,8 @@ import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.GeneratedKeyHolder;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -112,6 +116,38 @@ class DataSourceFencingTests {
 		});
 	}
 
+	/** Spring keeps the connection of the first query until the scope ends. */
+	@ParameterizedTest
+	@Tag("extended")
+	@ValueSource(strings = { "SUPPORTS", "NOT_SUPPORTED", "NEVER", "another database" })
+	void staleWriteIsRefusedOnAConnectionFromBeforeTheLock(String scope) {
+		onPostgres().run((context) -> {
+			JdbcTemplate jdbc = table(context);
+			TransactionTemplate outer = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
+			if (scope.equals("another database")) {
+				outer.setTransactionManager(new JdbcTransactionManager(database()));
+			}
+			else {
+				outer.setPropagationBehaviorName("PROPAGATION_" + scope);
+			}
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			outer.executeWithoutResult((status) -> {
+				jdbc.queryForList("SELECT id FROM item");
+				locks.execute(REQUEST.withKey("valid"), (lease) -> jdbc.update("UPDATE item SET id = 2"));
+				assertThatExceptionOfType(StaleFencingTokenException.class)
+					.isThrownBy(() -> locks.execute(REQUEST, (lease) -> {
+						FencingToken newer = new FencingToken(lease.fencingToken().value() + 1);
+						CompletableFuture.runAsync(() -> context.getBean(FencingGuard.class).claim(lease.name(), newer))
+							.join();
+						return jdbc.update("DELETE FROM item");
+					}));
+				// The other database has no guard, so its commit would be refused
+				status.setRollbackOnly();
+			});
+			assertThat(jdbc.queryForList("SELECT id FROM item", Integer.class)).containsExactly(2);
+		});
+	}
+
 	@Test
 	void statementsKeepTheirResultsAndErrors(CapturedOutput output) {
 		onPostgres().run((context) -> {
@@ -144,6 +180,9 @@ class DataSourceFencingTests {
 					.getDataSourcePoolMetadata(new LazyConnectionDataSourceProxy(pool))
 					.getActive()).isEqualTo(1);
 			}
+			context.getBean(TransactionTemplate.class)
+				.executeWithoutResult((status) -> assertThat(DataSourceUtils.getConnection(pool)).as("in a transaction")
+					.isInstanceOf(HikariProxyConnection.class));
 			assertThat(TransactionSynchronizationUtils.unwrapResourceIfNecessary(pool))
 				.isExactlyInstanceOf(HikariDataSource.class);
 			try (LockLease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("k"));
