@@ -66,7 +66,7 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	/** Return a connection of the target as the application gets it. */
 	public Connection wrap(Connection connection) {
 		RequestCommits.borrowed();
-		// Spring keeps it, as under SUPPORTS. A manager takes its own before this is true
+		// A transaction manager takes its connection before synchronization is active
 		boolean kept = TransactionSynchronizationManager.isSynchronizationActive();
 		// A lazy proxy would connect to answer, so its first statement asks
 		boolean observed = kept || !CurrentLock.leases().isEmpty()

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class CommonPoolWait implements ForkJoinPool.ManagedBlocker {
 
 	/**
-	 * How long a caller keeps its place in the pool. If it gave it up at once, all queued
+	 * How long a caller keeps its place in the pool. Without this delay, all the queued
 	 * tasks that want the same lock would start their wait times together.
 	 */
 	static final Duration GRACE = Duration.ofMillis(250);
