@@ -39,8 +39,8 @@ class LockRuntimeHints implements RuntimeHintsRegistrar {
 				HttpClientCheck.REQUEST_FACTORIES, HttpClientCheck.WEB_CLIENTS)) {
 			reflection.registerTypeIfPresent(classLoader, optional);
 		}
-		for (String wrapped : List.of("org.springframework.jdbc.datasource.ConnectionProxy", "java.sql.Statement",
-				"java.sql.PreparedStatement", "java.sql.CallableStatement", "java.sql.ResultSet",
+		for (String wrapped : List.of("org.springframework.jdbc.datasource.ConnectionProxy", "java.sql.Connection",
+				"java.sql.Statement", "java.sql.PreparedStatement", "java.sql.CallableStatement", "java.sql.ResultSet",
 				"java.sql.DatabaseMetaData", "org.springframework.data.redis.connection.RedisConnection")) {
 			if (ClassUtils.isPresent(wrapped, classLoader)) {
 				hints.proxies().registerJdkProxy(TypeReference.of(wrapped));

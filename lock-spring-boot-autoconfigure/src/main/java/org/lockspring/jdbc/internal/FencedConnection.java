@@ -7,7 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
@@ -23,22 +22,28 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 
 	private final Connection target;
 
-	/** Learns that the connection has reached its database. */
-	private final Consumer<Connection> connected;
-
 	private final ObservedTransaction transaction;
 
 	private final ConnectionHistory history;
 
-	private FencedConnection(Connection target, Supplier<ConnectionRules> rules, Consumer<Connection> connected) {
+	private FencedConnection(Connection target, ObservedTransaction transaction, ConnectionHistory history) {
 		this.target = target;
-		this.connected = connected;
-		this.transaction = new ObservedTransaction(target, rules);
-		this.history = new ConnectionHistory(target);
+		this.transaction = transaction;
+		this.history = history;
 	}
 
-	static Connection wrap(Connection target, Supplier<ConnectionRules> rules, Consumer<Connection> connected) {
-		return (Connection) proxy(ConnectionProxy.class, new FencedConnection(target, rules, connected));
+	static Connection wrap(Connection target, Supplier<ConnectionRules> rules) {
+		return new FencedConnection(target, new ObservedTransaction(target, rules), new ConnectionHistory(target))
+			.asConnection();
+	}
+
+	/**
+	 * Spring closes the connection of a stream's statement, unless it equals the one
+	 * beneath all of Spring's proxies. So that one is a wrapper too.
+	 */
+	private Connection asConnection() {
+		return (Connection) proxy((this.target instanceof ConnectionProxy) ? ConnectionProxy.class : Connection.class,
+				this);
 	}
 
 	private static Object proxy(Class<?> type, InvocationHandler handler) {
@@ -59,7 +64,7 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 	}
 
 	private static @Nullable FencedConnection behind(@Nullable Object proxy) {
-		return (proxy instanceof ConnectionProxy && Proxy.isProxyClass(proxy.getClass())
+		return (proxy instanceof Connection && Proxy.isProxyClass(proxy.getClass())
 				&& Proxy.getInvocationHandler(proxy) instanceof FencedConnection fenced) ? fenced : null;
 	}
 
@@ -95,13 +100,11 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 		};
 	}
 
-	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find it by identity
 	private @Nullable Object pass(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		Object first = (args != null) ? args[0] : null;
 		return switch (method.getName()) {
 			case "createStatement", "prepareStatement", "prepareCall" -> {
 				Statement statement = (Statement) Objects.requireNonNull(DriverCall.send(this.target, method, args));
-				this.connected.accept(this.target);
 				yield proxy(method.getReturnType(), new FencedStatement(statement, (Connection) proxy,
 						(first instanceof String sql) ? sql : "", this.transaction, this.history));
 			}
@@ -127,11 +130,15 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 				}
 				yield (own != null) ? own : DriverCall.send(this.target, method, args);
 			}
-			case "getTargetConnection" -> {
-				loseSight();
-				yield this.target;
+			case "getTargetConnection" ->
+				new FencedConnection(((ConnectionProxy) this.target).getTargetConnection(), this.transaction,
+						this.history)
+					.asConnection();
+			case "equals" -> {
+				FencedConnection other = behind(first);
+				yield other != null && this.transaction.equals(other.transaction);
 			}
-			case "equals" -> proxy == first;
+			case "hashCode" -> this.transaction.hashCode();
 			default -> DriverCall.send(this.target, method, args);
 		};
 	}

@@ -64,8 +64,7 @@ public record DataSourceFencing(ConfigurableListableBeanFactory beanFactory,
 			return target;
 		}
 		boolean requested = property().isPresent();
-		FencedDataSource fenced = new FencedDataSource(target, PoolWrappers.routes(target), requested,
-				Memo.of(() -> rules(target, beanName)));
+		FencedDataSource fenced = new FencedDataSource(target, requested, Memo.of(() -> rules(target, beanName)));
 		try {
 			if (FencedBeans.canProxy(target.getClass())) {
 				return (DataSource) FencedBeans.create(fenced, this.beanFactory.getBeanClassLoader());

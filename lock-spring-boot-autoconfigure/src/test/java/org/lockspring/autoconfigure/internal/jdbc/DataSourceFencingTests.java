@@ -1,20 +1,23 @@
 package org.lockspring.autoconfigure.internal.jdbc;
 
 import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
 import com.zaxxer.hikari.HikariDataSource;
-import com.zaxxer.hikari.pool.HikariProxyConnection;
+import org.h2.jdbc.JdbcConnection;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
@@ -51,7 +54,6 @@ import org.springframework.context.support.SimpleThreadScope;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
@@ -149,6 +151,46 @@ class DataSourceFencingTests {
 	}
 
 	@Test
+	@Tag("extended")
+	void staleWriteIsRefusedOnAConnectionThatWasBorrowedByHandBeforeTheLock() {
+		onPostgres().run((context) -> {
+			JdbcTemplate jdbc = table(context);
+			try (Connection connection = context.getBean(DataSource.class).getConnection();
+					Statement statement = connection.createStatement()) {
+				assertThatExceptionOfType(StaleFencingTokenException.class)
+					.isThrownBy(() -> context.getBean(LockTemplate.class).execute(REQUEST, (lease) -> {
+						context.getBean(FencingGuard.class)
+							.claim(lease.name(), new FencingToken(lease.fencingToken().value() + 1));
+						return statement.executeUpdate("DELETE FROM item");
+					}));
+			}
+			assertThat(jdbc.queryForList("SELECT id FROM item", Integer.class)).containsExactly(1);
+		});
+	}
+
+	@ParameterizedTest
+	@Tag("extended")
+	@CsvSource({ "plain,aware", "plain,lazy", "lazy,aware", "lazy,lazy", "lazy over its own pool,aware" })
+	void closingAStreamKeepsTheTransactionsConnection(String bean, String proxy) {
+		this.runner.withBean("pool", DataSource.class, DataSourceFencingTests::database)
+			.withInitializer((created) -> register((GenericApplicationContext) created, bean))
+			.run((context) -> {
+				JdbcTemplate jdbc = table(context);
+				DataSource main = context.getBean(DataSource.class);
+				DataSource outer = proxy.equals("aware") ? new TransactionAwareDataSourceProxy(main)
+						: new LazyConnectionDataSourceProxy(main);
+				new TransactionTemplate(new JdbcTransactionManager(outer)).executeWithoutResult((status) -> {
+					JdbcTemplate behind = new JdbcTemplate(outer);
+					try (Stream<Integer> ids = behind.queryForStream("SELECT id FROM item", (row, i) -> row.getInt(1))) {
+						assertThat(ids).containsExactly(1);
+					}
+					behind.update("UPDATE item SET id = 2");
+				});
+				assertThat(jdbc.queryForList("SELECT id FROM item", Integer.class)).containsExactly(2);
+			});
+	}
+
+	@Test
 	void statementsKeepTheirResultsAndErrors(CapturedOutput output) {
 		onPostgres().run((context) -> {
 			JdbcTemplate jdbc = table(context);
@@ -175,19 +217,14 @@ class DataSourceFencingTests {
 		this.runner.run((context) -> {
 			HikariDataSource pool = context.getBean(HikariDataSource.class);
 			try (Connection connection = pool.getConnection()) {
-				assertThat(connection).as("without a lock").isInstanceOf(HikariProxyConnection.class);
+				assertThat(connection.isWrapperFor(JdbcConnection.class)).isTrue();
 				assertThat(context.getBean(DataSourcePoolMetadataProvider.class)
 					.getDataSourcePoolMetadata(new LazyConnectionDataSourceProxy(pool))
 					.getActive()).isEqualTo(1);
 			}
-			context.getBean(TransactionTemplate.class)
-				.executeWithoutResult((status) -> assertThat(DataSourceUtils.getConnection(pool)).as("in a transaction")
-					.isInstanceOf(HikariProxyConnection.class));
 			assertThat(TransactionSynchronizationUtils.unwrapResourceIfNecessary(pool))
 				.isExactlyInstanceOf(HikariDataSource.class);
-			try (LockLease lease = context.getBean(LockTemplate.class).acquire(LockRequest.of("k"));
-					Connection connection = pool.getConnection()) {
-				assertThat(connection).as("under " + lease).isNotInstanceOf(HikariProxyConnection.class);
+			try (Connection connection = pool.getConnection()) {
 				pool.evictConnection(connection);
 				await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
 			}
@@ -232,6 +269,7 @@ class DataSourceFencingTests {
 				yield router;
 			}
 			case "lazy" -> new LazyConnectionDataSourceProxy(pool.get());
+			case "lazy over its own pool" -> new LazyConnectionDataSourceProxy(database());
 			case "aware" -> new TransactionAwareDataSourceProxy(database());
 			default -> database();
 		});
