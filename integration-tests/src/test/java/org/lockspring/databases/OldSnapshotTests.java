@@ -119,17 +119,23 @@ class OldSnapshotTests {
 		}
 
 		@Test
-		void permitsDeclaredLocksAndUnknownConnectionsMayRead() {
+		void permitsAndDeclaredLocksMayRead() {
 			afterRead(() -> {
 				locked(LockRequest.of(newKey()).withPermits(2), () -> this.instance.increment(3));
 				locked(LockRequest.of(newKey()).withName("versioned"), () -> this.instance.increment(3));
+			});
+			assertThat(this.instance.balance(3)).isEqualTo(2);
+		}
+
+		@Test
+		void unwrappedConnectionKeepsItsSnapshot() {
+			assertRefused(() -> afterRead(() -> {
 				ThrowingSupplier
 					.of(() -> DataSourceUtils.getConnection(this.instance.get(DataSource.class))
 						.unwrap(Connection.class))
 					.get();
-				locked(() -> this.instance.increment(3));
-			});
-			assertThat(this.instance.balance(3)).isEqualTo(3);
+				locked(() -> this.instance.increment(1));
+			}), "runs a query");
 		}
 
 		@ParameterizedTest

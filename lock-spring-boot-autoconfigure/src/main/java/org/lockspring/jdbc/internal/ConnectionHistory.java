@@ -8,6 +8,9 @@ import java.util.WeakHashMap;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.internal.PlainSql;
+import org.lockspring.sql.internal.SqlEffect;
+import org.lockspring.sql.internal.SqlKind;
+import org.lockspring.sql.internal.SqlSyntax;
 
 import org.springframework.jdbc.UncategorizedSQLException;
 
@@ -57,7 +60,7 @@ public final class ConnectionHistory {
 	}
 
 	private @Nullable Mark mark() throws SQLException {
-		if (this.current == null && !this.bypassed && ObservedSnapshot.isInnoDb(this.target)
+		if (this.current == null && !this.bypassed && ObservedTransaction.syntaxOf(this.target) == SqlSyntax.MYSQL
 				&& !DriverSetting.REPLAY.isIn(String.valueOf(this.target.getMetaData().getURL()))) {
 			this.current = new Mark();
 		}
@@ -86,7 +89,7 @@ public final class ConnectionHistory {
 
 	/** Note a text that the application sends. */
 	void sending(String sql, SqlKind kind) {
-		if (kind != SqlKind.QUERY && kind != SqlKind.LOOKUP && kind != SqlKind.WRITE) {
+		if (kind.has(SqlEffect.CONFIGURES)) {
 			reconfigure();
 		}
 		if (isMarked() && !PlainSql.isPlain(sql)) {

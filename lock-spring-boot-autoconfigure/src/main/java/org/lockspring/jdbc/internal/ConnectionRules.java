@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
+import org.lockspring.sql.internal.SqlKind;
 
 /** The fence and the reports, as the connections of one data source need them. */
 public interface ConnectionRules {
@@ -14,11 +15,20 @@ public interface ConnectionRules {
 	/** Return whether anything checks the tokens of this application. */
 	boolean hasGuards();
 
-	/**
-	 * Run an auto-commit statement in a fenced transaction of its own.
-	 * @param atomic whether a failure undoes all of it anyway
-	 */
-	@Nullable Object runFenced(Connection connection, boolean atomic, DriverCall statement) throws Throwable;
+	/** Return whether a guard watches this data source. */
+	boolean isGuarded();
+
+	/** Return whether a connection is neither read-only, nor leads to a replica. */
+	boolean canWrite(Connection connection);
+
+	/** Return whether Spring keeps a connection for the thread. */
+	boolean isBound(Connection connection);
+
+	/** Return whether a connection is that of the thread's open transaction. */
+	boolean isManaged(Connection connection);
+
+	/** Run an auto-commit statement in a fenced transaction of its own. */
+	@Nullable Object runFenced(Connection connection, SqlKind kind, DriverCall statement) throws Throwable;
 
 	/** Claim for some leases, right before a commit that the fence has not checked. */
 	void claimBeforeCommit(Connection connection, List<ManagedLease> leases);

@@ -118,10 +118,6 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 				this.history.setReadOnly(Boolean.TRUE.equals(first));
 				yield DriverCall.send(this.target, method, args);
 			}
-			case "close" -> {
-				this.transaction.closing();
-				yield DriverCall.send(this.target, method, args);
-			}
 			case "isWrapperFor" -> (own(first) != null) ? (Object) true : DriverCall.send(this.target, method, args);
 			case "unwrap" -> {
 				Object own = own(first);

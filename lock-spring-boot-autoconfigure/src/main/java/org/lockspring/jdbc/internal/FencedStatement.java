@@ -6,9 +6,12 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.sql.internal.SqlKind;
 
 /** A statement of a {@link FencedConnection}, which knows the text of each execution. */
 final class FencedStatement implements InvocationHandler {
@@ -23,11 +26,10 @@ final class FencedStatement implements InvocationHandler {
 
 	private final ConnectionHistory history;
 
-	/** The kind of the texts in the batch. */
-	private SqlKind batch = SqlKind.NEUTRAL;
+	/** The texts that were added to the batch. */
+	private final List<String> batch = new ArrayList<>(0);
 
-	/** Whether the library sends it, or an outer wrapper has applied the rules. */
-	private boolean exempt;
+	private Sender sender = Sender.APPLICATION;
 
 	FencedStatement(Statement target, Connection connection, String prepared, ObservedTransaction transaction,
 			ConnectionHistory history) {
@@ -39,13 +41,17 @@ final class FencedStatement implements InvocationHandler {
 	}
 
 	/**
-	 * Exempt a statement from the rules. Other wrappers may lie around the fenced one.
+	 * Exempt a statement of the library from the rules. Other wrappers may lie around it.
 	 */
 	static void exempt(Statement statement) throws SQLException {
+		setSender(statement, Sender.LIBRARY);
+	}
+
+	private static void setSender(Statement statement, Sender sender) throws SQLException {
 		if (statement.isWrapperFor(FencedStatement.class)) {
 			FencedStatement fenced = statement.unwrap(FencedStatement.class);
-			fenced.exempt = true;
-			exempt(fenced.target);
+			fenced.sender = sender;
+			setSender(fenced.target, sender);
 		}
 	}
 
@@ -68,7 +74,7 @@ final class FencedStatement implements InvocationHandler {
 		try {
 			Object result = pass(proxy, method, args);
 			// The library keeps to its results, and reads them at once
-			return (this.exempt && !this.history.isMarked()) ? result
+			return (this.sender != Sender.APPLICATION && !this.history.isMarked()) ? result
 					: ObservedResult.of(result, method, proxy, this.history);
 		}
 		catch (Throwable ex) {
@@ -85,17 +91,21 @@ final class FencedStatement implements InvocationHandler {
 				return execute(sending((first instanceof String sql) ? sql : this.prepared), method, args);
 			}
 			case "executeBatch", "executeLargeBatch" -> {
-				SqlKind kind = this.batch.followedBy(sending(this.prepared));
-				this.batch = SqlKind.NEUTRAL;
-				return execute(kind.followedBy(kind), method, args);
+				SqlKind kind = SqlKind.EMPTY.and(sending(this.prepared));
+				for (String sql : this.batch) {
+					kind = kind.and(sending(sql));
+				}
+				this.batch.clear();
+				return execute(kind, method, args);
 			}
 			case "addBatch" -> {
+				Object added = DriverCall.send(this.target, method, args);
 				if (first instanceof String sql) {
-					this.batch = this.batch.followedBy(SqlKind.of(sql, true));
-					this.history.loseSight(); // it may run after any later mark
+					this.batch.add(sql);
 				}
+				return added;
 			}
-			case "clearBatch" -> this.batch = SqlKind.NEUTRAL;
+			case "clearBatch" -> this.batch.clear();
 			case "getConnection" -> {
 				return this.connection;
 			}
@@ -119,8 +129,9 @@ final class FencedStatement implements InvocationHandler {
 	}
 
 	private SqlKind sending(String sql) throws SQLException {
-		SqlKind kind = this.transaction.classify(sql);
-		if (!this.exempt) {
+		SqlKind kind = this.transaction.classify(sql,
+				this.sender == Sender.APPLICATION && !CurrentLock.leases().isEmpty());
+		if (this.sender != Sender.LIBRARY) {
 			this.history.sending(sql, kind);
 		}
 		return kind;
@@ -128,13 +139,31 @@ final class FencedStatement implements InvocationHandler {
 
 	private @Nullable Object execute(SqlKind kind, Method method, Object @Nullable [] args) throws Throwable {
 		DriverCall call = () -> DriverCall.send(this.target, method, args);
-		if (this.exempt) {
+		if (this.sender == Sender.LIBRARY) {
+			return this.transaction.observeOwn(kind, call);
+		}
+		// A driver can hide a deadlock among the rows that it skips to close a stream
+		if (this.history.isMarked() && this.target.getFetchSize() != 0) {
+			this.history.disturb();
+		}
+		if (this.sender == Sender.OUTER_WRAPPER) {
 			return this.transaction.observe(kind, call);
 		}
 		if (!CurrentLock.leases().isEmpty()) {
-			exempt(this.target); // a router and its pools are all wrapped
+			setSender(this.target, Sender.OUTER_WRAPPER);
 		}
 		return this.transaction.execute(kind, this.target, call);
+	}
+
+	private enum Sender {
+
+		APPLICATION,
+
+		/** A router and its pools are all wrapped, and the outermost applies the rules. */
+		OUTER_WRAPPER,
+
+		LIBRARY
+
 	}
 
 }

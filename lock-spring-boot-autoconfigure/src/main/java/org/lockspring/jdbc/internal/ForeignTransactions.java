@@ -1,7 +1,5 @@
 package org.lockspring.jdbc.internal;
 
-import java.util.List;
-
 import org.lockspring.LockLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Risk;
@@ -19,10 +17,33 @@ public final class ForeignTransactions {
 	}
 
 	public static Report writesUnder(LockLease lease) {
-		List<String> names = TransactionReports.names(lease);
-		return new Report(Risk.FOREIGN_TRANSACTION, !TransactionReports.mayBeFencedByHand(lease),
-				"The CORRECTNESS lock of " + names.get(0), "it writes in " + PROBLEM, REMEDY)
-			.named(names);
+		return of(lease, "it writes in " + PROBLEM, REMEDY);
+	}
+
+	static Report script(LockLease lease) {
+		return of(lease,
+				"it sends a text or a batch that writes, and also begins or ends a transaction. No token can be "
+						+ "claimed in between, so a holder that has stalled can still write",
+				"Remove BEGIN and COMMIT from the SQL, and make the method @Transactional");
+	}
+
+	static Report unknownMode(LockLease lease) {
+		return of(lease,
+				"it writes on a connection whose transaction the library cannot follow: SQL has set auto-commit, or "
+						+ "has begun or ended a transaction in a longer text or with an error. A holder that has "
+						+ "stalled can still write",
+				"Remove that SQL, and make the method @Transactional");
+	}
+
+	private static Report of(LockLease lease, String problem, String remedy) {
+		return new Report(Risk.FOREIGN_TRANSACTION, !TransactionReports.mayBeFencedByHand(lease), subject(lease),
+				problem, remedy)
+			.named(TransactionReports.names(lease));
+	}
+
+	/** Name a lock by its method or its transaction. */
+	public static String subject(LockLease lease) {
+		return "The CORRECTNESS lock of " + TransactionReports.names(lease).get(0);
 	}
 
 	public static Report surrounds(String resource) {

@@ -5,7 +5,6 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 import org.jspecify.annotations.Nullable;
@@ -14,13 +13,16 @@ import org.lockspring.LockMode;
 import org.lockspring.core.internal.hook.DataLocks;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.sql.internal.Snapshots;
+import org.lockspring.sql.internal.SqlEffect;
+import org.lockspring.sql.internal.SqlKind;
+import org.lockspring.sql.internal.SqlSyntax;
 import org.lockspring.transaction.internal.TestTransactions;
 
 import org.springframework.jdbc.UncategorizedSQLException;
 
 /**
  * Follows the snapshots of one connection. At REPEATABLE READ, MySQL and MariaDB take one
- * with a transaction's first plain query, and let it overwrite newer rows.
+ * with a transaction's first plain query, and PostgreSQL with its first statement.
  */
 final class ObservedSnapshot implements Snapshots {
 
@@ -28,13 +30,17 @@ final class ObservedSnapshot implements Snapshots {
 
 	private final Deque<Runnable> checks = new ArrayDeque<>(0);
 
-	private State state = State.NONE;
+	/** The rules of the server once a statement may have taken the snapshot. */
+	private @Nullable SqlSyntax takenOn;
 
-	/** A {@link System#nanoTime()} just before the first query. */
+	/** A {@link System#nanoTime()} just before that statement. */
 	private long takenAt;
 
 	/** Whether the queries of this transaction share a snapshot, once that is known. */
 	private @Nullable Boolean repeatable;
+
+	/** The level that SQL has chosen for one transaction, as {@link #repeatable}. */
+	private @Nullable Boolean chosen;
 
 	/** Whether the application can use the connection unseen. */
 	private boolean blind;
@@ -46,18 +52,19 @@ final class ObservedSnapshot implements Snapshots {
 	}
 
 	boolean isTaken() {
-		return this.state == State.TAKEN;
+		return this.takenOn != null;
 	}
 
 	/** Call this before each statement of the application in a transaction. */
 	void before(SqlKind kind) {
-		if (kind == SqlKind.QUERY || kind == SqlKind.PROGRAM) {
+		if (kind.mayReadSnapshot()) {
 			runChecks();
 		}
 	}
 
 	/** A check that fails stays, so that no later query gets past it. */
-	private void runChecks() {
+	@Override
+	public void runChecks() {
 		while (!this.checks.isEmpty()) {
 			this.checks.getFirst().run();
 			this.checks.pollFirst();
@@ -65,19 +72,32 @@ final class ObservedSnapshot implements Snapshots {
 	}
 
 	/** Note a statement that has begun in a transaction at some time. */
-	void after(SqlKind kind, long begin) {
-		if (kind == SqlKind.QUERY && !isTaken()) {
-			this.state = State.TAKEN;
-			this.takenAt = begin;
+	void after(SqlKind kind, SqlSyntax syntax, long begin) {
+		if (!isTaken()) {
+			noteLevel(kind);
+			if (kind.mayTakeSnapshot(syntax)) {
+				this.takenOn = syntax;
+				this.takenAt = begin;
+			}
 		}
-		else if (kind == SqlKind.DDL || (kind == SqlKind.PROGRAM && !isTaken())) {
-			this.state = State.UNKNOWN;
+	}
+
+	/** Note a statement outside a transaction, which may prepare the next one. */
+	void afterAutoCommit(SqlKind kind) {
+		this.chosen = null;
+		noteLevel(kind);
+	}
+
+	private void noteLevel(SqlKind kind) {
+		if (kind.has(SqlEffect.SETS_REPEATABLE_READ) || kind.has(SqlEffect.SETS_OTHER_LEVEL)) {
+			this.chosen = kind.has(SqlEffect.SETS_REPEATABLE_READ);
 		}
 	}
 
 	void transactionEnded() {
-		this.state = State.NONE;
+		this.takenOn = null;
 		this.repeatable = null;
+		this.chosen = null;
 		this.checks.clear();
 	}
 
@@ -89,30 +109,8 @@ final class ObservedSnapshot implements Snapshots {
 
 	@Override
 	public Optional<LockLease> findNewer(List<? extends LockLease> leases) {
-		for (LockLease lease : leases) {
-			if (mayPrecede(lease)) {
-				// The application does not have a test's transaction in production
-				return (!TestTransactions.isCurrent() && isRepeatable()) ? Optional.of(lease) : Optional.empty();
-			}
-		}
-		return Optional.empty();
-	}
-
-	/** The claim of CORRECTNESS has an exact test. */
-	@Override
-	public boolean mayPrecede(LockLease lease) {
-		return isTaken() && !this.blind && !this.readingAnyway && lease.mode() == LockMode.EFFICIENCY
-				&& ManagedLease.of(lease).acquisition().wasGrantedAfter(this.takenAt) && DataLocks.includes(lease);
-	}
-
-	/** At SERIALIZABLE, every query locks the newest rows. */
-	private boolean isRepeatable() {
 		try {
-			if (this.repeatable == null) {
-				this.repeatable = isInnoDb(this.target)
-						&& this.target.getTransactionIsolation() == Connection.TRANSACTION_REPEATABLE_READ;
-			}
-			return this.repeatable;
+			return findNewerOrFail(leases);
 		}
 		catch (SQLException ex) {
 			LostTransactions.failed(this.target, ex);
@@ -120,10 +118,37 @@ final class ObservedSnapshot implements Snapshots {
 		}
 	}
 
-	/** Drivers know this without a request. */
-	static boolean isInnoDb(Connection connection) throws SQLException {
-		String name = String.valueOf(connection.getMetaData().getDatabaseProductName()).toLowerCase(Locale.ROOT);
-		return name.contains("mysql") || name.contains("mariadb");
+	/** The same before a statement, whose caller expects the driver's exception. */
+	Optional<LockLease> findNewerOrFail(List<? extends LockLease> leases) throws SQLException {
+		for (LockLease lease : leases) {
+			if (isOlderThan(lease)) {
+				// The application does not have a test's transaction in production
+				return (!TestTransactions.isCurrent() && isRepeatable()) ? Optional.of(lease) : Optional.empty();
+			}
+		}
+		return Optional.empty();
+	}
+
+	/** PostgreSQL itself refuses to overwrite a row that is newer than the snapshot. */
+	@Override
+	public boolean mayOverwriteNewer(LockLease lease) {
+		return this.takenOn == SqlSyntax.MYSQL && isOlderThan(lease);
+	}
+
+	/** The claim of CORRECTNESS has an exact test. */
+	private boolean isOlderThan(LockLease lease) {
+		return isTaken() && this.takenOn != SqlSyntax.OTHER && !this.readingAnyway
+				&& lease.mode() == LockMode.EFFICIENCY
+				&& ManagedLease.of(lease).acquisition().wasGrantedAfter(this.takenAt) && DataLocks.includes(lease);
+	}
+
+	/** At SERIALIZABLE, the database itself prevents a wrong result. */
+	private boolean isRepeatable() throws SQLException {
+		if (this.repeatable == null) {
+			this.repeatable = (this.chosen != null && this.takenOn == SqlSyntax.MYSQL) ? this.chosen
+					: Boolean.valueOf(this.target.getTransactionIsolation() == Connection.TRANSACTION_REPEATABLE_READ);
+		}
+		return this.repeatable;
 	}
 
 	@Override
@@ -150,13 +175,7 @@ final class ObservedSnapshot implements Snapshots {
 
 	@Override
 	public boolean hasOnlyWritten() {
-		return this.state == State.NONE && !this.blind;
-	}
-
-	private enum State {
-
-		NONE, TAKEN, UNKNOWN
-
+		return !isTaken() && !this.blind;
 	}
 
 }

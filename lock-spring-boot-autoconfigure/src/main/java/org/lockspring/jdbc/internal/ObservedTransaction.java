@@ -1,18 +1,22 @@
 package org.lockspring.jdbc.internal;
 
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
-import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Report;
+import org.lockspring.sql.internal.PlainSql;
+import org.lockspring.sql.internal.SqlEffect;
+import org.lockspring.sql.internal.SqlKind;
+import org.lockspring.sql.internal.SqlSyntax;
+import org.lockspring.transaction.internal.EfficiencyLeases;
 import org.lockspring.transaction.internal.TransactionReports;
 import org.lockspring.transaction.internal.TransactionState;
 
@@ -21,11 +25,11 @@ import org.springframework.transaction.TransactionStatus;
 /**
  * Follows the transactions of one {@link FencedConnection}, and applies two rules:
  * <ul>
- * <li>A write under a CORRECTNESS lock commits only with a claim. The fence checks the
- * commits of Spring's managers, and this class all others.</li>
+ * <li>A write commits only with the claims of its CORRECTNESS locks, and under no lock
+ * that is known to be lost. The fence checks the commits of Spring's managers, and this
+ * class all others.</li>
  * <li>No query under an EFFICIENCY lock reads an older snapshot.</li>
  * </ul>
- * It never ends a transaction of the application, which only gets an exception.
  */
 final class ObservedTransaction {
 
@@ -37,16 +41,14 @@ final class ObservedTransaction {
 
 	private final ObservedSnapshot snapshot;
 
-	/** The leases under which the open transaction has written. */
-	private final Set<ManagedLease> writers = new LinkedHashSet<>(0);
+	private @Nullable SqlSyntax syntax;
 
-	/** The leases of the last write, which is often one of many. */
-	private List<LockLease> lastLeases = List.of();
+	/** {@code null} while the open transaction has not written under a lock. */
+	private @Nullable OpenWrites writes;
 
-	/** Whether SQL has begun a transaction, which the driver may not know. */
-	private boolean begun;
+	private Begun begun = Begun.NO;
 
-	/** Whether SQL may have turned auto-commit off, which the driver may not know. */
+	/** Whether SQL has changed auto-commit, which the driver may not know. */
 	private boolean modeChanged;
 
 	/** Whether auto-commit was turned off here, so that the commit will come here too. */
@@ -54,8 +56,6 @@ final class ObservedTransaction {
 
 	/** A transaction of Spring that goes on after a commit or rollback by hand. */
 	private @Nullable TransactionStatus interrupted;
-
-	private boolean refused;
 
 	ObservedTransaction(Connection target, Supplier<ConnectionRules> rules) {
 		this.target = target;
@@ -67,73 +67,125 @@ final class ObservedTransaction {
 		return this.snapshot;
 	}
 
-	/** Without a lock, only the first query of a transaction is read to its end. */
-	SqlKind classify(String sql) throws SQLException {
-		return SqlKind.of(sql, !CurrentLock.leases().isEmpty() || (!this.snapshot.isTaken() && isOpen()));
+	/**
+	 * Return the kind of a text. Without a lock, a plain statement is read to its end
+	 * only if that decides whether it takes the snapshot.
+	 */
+	SqlKind classify(String sql, boolean underLock) throws SQLException {
+		boolean thorough = underLock || this.snapshot.hasPendingCheck()
+				|| (!this.snapshot.isTaken() && isOpen() && syntax() == SqlSyntax.MYSQL);
+		return (!thorough && PlainSql.isPlain(sql)) ? SqlKind.PLAIN : SqlKind.of(sql, syntax());
+	}
+
+	private SqlSyntax syntax() throws SQLException {
+		if (this.syntax == null) {
+			this.syntax = syntaxOf(this.target);
+		}
+		return this.syntax;
+	}
+
+	/** Drivers know this without a request. */
+	static SqlSyntax syntaxOf(Connection connection) throws SQLException {
+		DatabaseMetaData database = connection.getMetaData();
+		return SqlSyntax.of((database != null) ? database.getDatabaseProductName() : null);
 	}
 
 	private boolean isOpen() throws SQLException {
-		return this.begun || !this.target.getAutoCommit();
+		return this.begun != Begun.NO || !this.target.getAutoCommit();
 	}
 
 	/** Run a statement of the application. */
 	@Nullable Object execute(SqlKind kind, Statement statement, DriverCall call) throws Throwable {
 		this.snapshot.before(kind);
 		List<LockLease> leases = CurrentLock.leases();
-		if (leases.isEmpty()) {
-			return observe(kind, call);
-		}
-		if (kind.reads()) {
+		if (!leases.isEmpty() && kind.mayRead()) {
 			checkRead(kind, leases);
 		}
-		if (kind.writes() && leases.stream().anyMatch(ObservedTransaction::needsClaim) && rules().hasGuards()) {
-			boolean open = isOpen();
-			if (kind == SqlKind.SCRIPT || !(open ? willSeeCommit() : !this.modeChanged)) {
-				rules().report(ForeignTransactions.writesUnder(strongest(leases)));
+		if (!leases.isEmpty() && kind.mayWrite()) {
+			boolean claims = needsClaims(kind, leases);
+			if (!isOpen()) {
+				return commitAlone(kind, leases, claims, statement, call);
 			}
-			else if (open) {
-				noteWrite(leases);
+			if (this.writes == null) {
+				this.writes = new OpenWrites(this.target, rules());
 			}
-			else {
-				// In a transaction, PostgreSQL would return a cursor, which the commit
-				// closes
-				statement.setFetchSize(0);
-				return rules().runFenced(this.target, kind == SqlKind.WRITE, call);
-			}
+			this.writes.add(kind, leases, claims);
+		}
+		// Without a guard, the real commit decides whether a procedure has written
+		if (this.writes != null && kind.has(SqlEffect.MAY_COMMIT)
+				&& (kind.has(SqlEffect.ENDS) || !this.writes.needClaims() || rules().isGuarded())) {
+			checkCommit(this.writes);
 		}
 		return observe(kind, call);
 	}
 
 	private void checkRead(SqlKind kind, List<LockLease> leases) throws SQLException {
-		if (kind == SqlKind.QUERY) {
-			this.snapshot.findNewer(leases)
-				.ifPresent((lease) -> rules().report(TransactionReports.oldSnapshot(lease, "runs a query")));
+		if (kind.mayReadSnapshot()) {
+			this.snapshot.findNewerOrFail(leases)
+				.ifPresent((lease) -> rules().report(TransactionReports.oldSnapshot(lease,
+						kind.has(SqlEffect.QUERIES) ? "runs a query" : "calls a procedure or a function")));
 		}
 		if (!isOpen() || TransactionState.current().isReadOnly()) {
 			rules().checkRead(strongest(leases), this.target);
 		}
 	}
 
-	/** The commit of @DSTransactional, for one, does not pass through the wrapper. */
-	private boolean willSeeCommit() {
-		return this.begun || this.turnedOff || TransactionState.current().isFollowed();
-	}
-
-	@SuppressWarnings("ReferenceEquality") // the list is kept until a lease changes
-	private void noteWrite(List<LockLease> leases) {
-		if (leases != this.lastLeases) {
-			boolean inCallback = TransactionState.current().isCompleted();
-			leases.stream()
-				.filter(ObservedTransaction::needsClaim)
-				.map(ManagedLease::of)
-				.filter((lease) -> !(inCallback && rules().isCoveredByOuter(lease)))
-				.forEach(this.writers::add);
-			this.lastLeases = leases;
+	/** Return whether a write is to be fenced. Reports one whose commit would be missed. */
+	private boolean needsClaims(SqlKind kind, List<LockLease> leases) throws SQLException {
+		if (leases.stream().noneMatch(OpenWrites::needsClaim) || !rules().hasGuards()) {
+			return false;
 		}
+		Report missed = findMissedCommit(kind, strongest(leases));
+		if (missed != null && canWrite(kind)) {
+			rules().report(missed);
+		}
+		return missed == null;
 	}
 
-	private static boolean needsClaim(LockLease lease) {
-		return lease.mode() == LockMode.CORRECTNESS && ManagedLease.of(lease).isFromStore();
+	private @Nullable Report findMissedCommit(SqlKind kind, LockLease lease) throws SQLException {
+		if (kind.has(SqlEffect.CONTROLS)) {
+			return ForeignTransactions.script(lease);
+		}
+		if (this.modeChanged || (this.begun == Begun.UNKNOWN && this.target.getAutoCommit())) {
+			return ForeignTransactions.unknownMode(lease);
+		}
+		// The commit of @DSTransactional, for one, does not pass through the wrapper
+		boolean missed = isOpen() && this.begun == Begun.NO && !this.turnedOff
+				&& !TransactionState.current().isFollowed();
+		// Every query outside a transaction is like that on a pool without auto-commit
+		return (missed && (kind.has(SqlEffect.WRITES) || kind.has(SqlEffect.RUNS_PROGRAM)))
+				? ForeignTransactions.writesUnder(lease) : null;
+	}
+
+	private boolean canWrite(SqlKind kind) {
+		return kind.has(SqlEffect.WRITES) || rules().canWrite(this.target);
+	}
+
+	/** Run a write in auto-commit mode. */
+	private @Nullable Object commitAlone(SqlKind kind, List<LockLease> leases, boolean claims, Statement statement,
+			DriverCall call) throws Throwable {
+		EfficiencyLeases unfenced = new EfficiencyLeases();
+		leases.forEach(unfenced::add);
+		if (unfenced.hasLost() && canWrite(kind)) {
+			unfenced.check();
+		}
+		if (!claims || !canWrite(kind)) {
+			unfenced.mayCommit();
+			return observe(kind, call);
+		}
+		// In a transaction, PostgreSQL would return a cursor, which the commit closes
+		int fetchSize = statement.getFetchSize();
+		statement.setFetchSize(0);
+		return rules().runFenced(this.target, kind, () -> {
+			try {
+				return call.run();
+			}
+			finally {
+				if (fetchSize != 0 && !statement.isClosed()) {
+					statement.setFetchSize(fetchSize);
+				}
+			}
+		});
 	}
 
 	private static LockLease strongest(List<LockLease> leases) {
@@ -143,55 +195,91 @@ final class ObservedTransaction {
 			.orElse(leases.get(0));
 	}
 
+	/** Run a statement of the library, which can only take the snapshot. */
+	@Nullable Object observeOwn(SqlKind kind, DriverCall call) throws Throwable {
+		return observe(kind.has(SqlEffect.QUERIES) ? SqlKind.QUERY
+				: kind.has(SqlEffect.EVALUATES) ? SqlKind.PLAIN : SqlKind.EMPTY, call);
+	}
+
 	/** Run any statement, and note its effect. */
 	@Nullable Object observe(SqlKind kind, DriverCall call) throws Throwable {
-		if (kind == SqlKind.COMMIT || kind == SqlKind.ROLLBACK) {
-			return end(kind == SqlKind.COMMIT, call);
-		}
-		if (kind.controls()) {
-			// Their options, such as a snapshot, are not read
-			this.snapshot.loseSight();
-		}
 		boolean open = isOpen();
-		long begin = (open && !this.snapshot.isTaken()) ? System.nanoTime() : 0;
+		SqlSyntax syntax = (open || kind.has(SqlEffect.CONFIGURES)) ? syntax() : SqlSyntax.OTHER;
+		long begin = System.nanoTime();
+		boolean succeeded = false;
 		try {
 			Object result = call.run();
-			this.begun |= kind == SqlKind.BEGIN;
-			this.modeChanged |= kind != SqlKind.BEGIN && kind.controls() && !open;
-			if (open) {
-				this.snapshot.after(kind, begin);
-			}
+			succeeded = true;
 			return result;
 		}
 		catch (SQLException ex) {
-			if (DEADLOCK.equals(ex.getSQLState())) {
+			// PostgreSQL keeps the aborted transaction, which a savepoint can repair
+			if (DEADLOCK.equals(ex.getSQLState()) && syntax != SqlSyntax.POSTGRESQL) {
 				this.snapshot.transactionEnded();
+				this.begun = (this.begun == Begun.NO) ? Begun.NO : Begun.UNKNOWN;
 			}
 			throw ex;
 		}
+		finally {
+			boolean certain = succeeded && !kind.has(SqlEffect.SEVERAL);
+			if (kind.has(SqlEffect.CONFIGURES)) {
+				noteBoundary(kind, open, certain);
+			}
+			if (kind.has(SqlEffect.BEGINS) || (open && !(certain && kind.has(SqlEffect.ENDS)))) {
+				this.snapshot.after(kind, syntax, begin);
+			}
+			else {
+				this.snapshot.afterAutoCommit(kind);
+			}
+		}
+	}
+
+	/**
+	 * Follow SQL that may begin or end a transaction.
+	 * @param certain whether it was one statement, and has succeeded
+	 */
+	private void noteBoundary(SqlKind kind, boolean wasOpen, boolean certain) {
+		boolean ends = kind.has(SqlEffect.ENDS);
+		// On MySQL, the fence repeats its claim after any such statement
+		if (kind.has(SqlEffect.CONTROLS) || (kind.has(SqlEffect.MAY_COMMIT) && this.syntax != SqlSyntax.MYSQL)) {
+			noteInterruption();
+		}
+		if (ends && certain && wasOpen) {
+			ended();
+		}
+		if (kind.has(SqlEffect.BEGINS) || (ends && this.begun != Begun.NO)) {
+			this.begun = certain ? Begun.YES : Begun.UNKNOWN;
+		}
+		this.modeChanged |= kind.has(SqlEffect.SETS_AUTO_COMMIT) && (!wasOpen || kind.has(SqlEffect.MAY_COMMIT));
 	}
 
 	@Nullable Object setAutoCommit(boolean on, DriverCall call) throws Throwable {
-		Object result = on ? end(true, call) : call.run();
+		// Without a change, the driver does not end a transaction that SQL has begun
+		boolean commits = on && (this.begun == Begun.NO || !this.target.getAutoCommit());
+		Object result = commits ? end(true, call) : call.run();
 		this.turnedOff = !on;
 		return result;
 	}
 
 	/** Run a call that commits or rolls back, if a transaction is open. */
 	@Nullable Object end(boolean commits, DriverCall call) throws Throwable {
-		if (commits && !this.writers.isEmpty() && !isCheckedByFence()) {
-			this.refused = true;
-			rules().claimBeforeCommit(this.target, List.copyOf(this.writers));
+		if (commits && this.writes != null && !isCheckedByFence()) {
+			checkCommit(this.writes);
 		}
+		boolean ended = this.begun == Begun.NO;
 		try {
-			return call.run();
+			Object result = call.run();
+			ended = true;
+			return result;
 		}
 		finally {
-			forgetWrites();
-			this.snapshot.transactionEnded();
-			this.begun = false;
-			TransactionState state = TransactionState.current();
-			this.interrupted = state.isOpen() ? state.status().orElse(null) : null;
+			noteInterruption();
+			if (ended) {
+				ended();
+			}
+			else {
+				this.begun = Begun.UNKNOWN; // the driver may know of no transaction
+			}
 		}
 	}
 
@@ -202,26 +290,68 @@ final class ObservedTransaction {
 				&& state.status().filter((status) -> status.equals(this.interrupted)).isEmpty();
 	}
 
-	void forgetWrites() {
-		this.writers.clear();
-		this.lastLeases = List.of();
-		this.refused = false;
+	private void noteInterruption() {
+		TransactionState state = TransactionState.current();
+		this.interrupted = state.isOpen() ? state.status().orElse(null) : null;
 	}
 
-	/** Not every pool discards the open writes of a connection that returns. */
-	void closing() {
+	/**
+	 * A commit that a database refuses ends the transaction, and code relies on that: it
+	 * restores auto-commit before it closes the connection.
+	 */
+	private void checkCommit(OpenWrites open) {
 		try {
-			if (this.refused && !this.target.isClosed() && !this.target.getAutoCommit()) {
+			// After the claim has written its token, the comparison would always pass
+			this.snapshot.runChecks();
+			open.check();
+			open.mayCommit();
+		}
+		catch (RuntimeException ex) {
+			// Spring would go on, and could commit the rest of its transaction
+			if (!rules().isManaged(this.target)) {
+				rollBack(ex);
+			}
+			throw ex;
+		}
+	}
+
+	private void rollBack(RuntimeException refusal) {
+		try {
+			if (this.target.getAutoCommit()) {
+				try (Statement statement = this.target.createStatement()) {
+					statement.execute("ROLLBACK");
+				}
+			}
+			else {
 				this.target.rollback();
 			}
+			ended();
 		}
 		catch (SQLException ex) {
+			refusal.addSuppressed(ex);
 			LostTransactions.close(this.target, ex);
 		}
 	}
 
+	private void ended() {
+		forgetWrites();
+		this.snapshot.transactionEnded();
+		this.begun = Begun.NO;
+	}
+
+	void forgetWrites() {
+		this.writes = null;
+	}
+
 	private ConnectionRules rules() {
 		return this.rules.get();
+	}
+
+	/** Whether SQL has begun a transaction, which the driver may not know. */
+	private enum Begun {
+
+		NO, YES, UNKNOWN
+
 	}
 
 }

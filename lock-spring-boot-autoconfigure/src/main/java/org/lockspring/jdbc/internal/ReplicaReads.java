@@ -83,8 +83,12 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 		Optional.of(lease)
 			.filter(this::needsPrimary)
 			.or(this::currentLease)
-			.ifPresent((reader) -> check(reader,
-					() -> this.servers.isReplica(connection, TransactionState.current().isReadOnly())));
+			.ifPresent((reader) -> check(reader, () -> isReplica(connection)));
+	}
+
+	/** Return whether a connection leads to a replica. */
+	public boolean isReplica(Connection connection) throws SQLException {
+		return this.servers.isReplica(connection, TransactionState.current().isReadOnly());
 	}
 
 	private void check(LockLease lease, Callable<Boolean> onReplica) {

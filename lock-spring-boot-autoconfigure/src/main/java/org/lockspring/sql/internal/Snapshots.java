@@ -27,8 +27,10 @@ public interface Snapshots {
 	 */
 	Optional<LockLease> findNewer(List<? extends LockLease> leases);
 
-	/** Return whether {@link #findNewer} could return a lease. Sends no request. */
-	boolean mayPrecede(LockLease lease);
+	/**
+	 * Return whether an update may overwrite such a commit unnoticed. Sends no request.
+	 */
+	boolean mayOverwriteNewer(LockLease lease);
 
 	/** Run queries of the library, which may read an older snapshot. */
 	void readAnyway(Runnable queries);
@@ -39,10 +41,13 @@ public interface Snapshots {
 	 */
 	void checkBeforeQuery(Runnable check);
 
+	/** Run such checks now, because the claim is about to write its token. */
+	void runChecks();
+
 	/** Return whether such a check has yet to run. */
 	boolean hasPendingCheck();
 
-	/** Return whether the transaction has run no query, and nothing unknown. */
+	/** Return whether the transaction has run nothing that may take a snapshot. */
 	boolean hasOnlyWritten();
 
 }

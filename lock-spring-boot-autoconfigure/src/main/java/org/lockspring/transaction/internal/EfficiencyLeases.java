@@ -73,9 +73,19 @@ public final class EfficiencyLeases {
 		});
 	}
 
+	/** Return whether {@link #check} would fail. */
+	public boolean hasLost() {
+		return this.leases.keySet().stream().anyMatch(HeldLease::isKnownLost);
+	}
+
+	/** Note that a statement may commit the work so far. */
+	public void mayCommit() {
+		this.leases.keySet().forEach((lease) -> lease.committed(false));
+	}
+
 	/** Note that the transaction has committed, or may have. */
 	public void committed() {
-		this.leases.keySet().forEach((lease) -> lease.committed(false));
+		mayCommit();
 		this.leases.clear();
 	}
 

@@ -58,8 +58,8 @@ public final class TransactionReports {
 	/** Describe code that works with a snapshot from before its lock. */
 	public static Report oldSnapshot(LockLease lease, String action) {
 		return of(Risk.OLD_SNAPSHOT, true, lease,
-				("it has read before it acquired the lock, and the locked code %s. At REPEATABLE READ, that snapshot "
-						+ "lacks the commit of the last holder, whose update would be lost")
+				("its snapshot can be older than the lock, and the locked code %s. At REPEATABLE READ, that snapshot "
+						+ "lacks whatever another holder may have committed since, so work could be done twice")
 					.formatted(action),
 				"Lock the outermost method, with all keys; or set joinTransaction = false on a REQUIRES_NEW method; "
 						+ "or give the transaction isolation = READ_COMMITTED. A @Version on each changed entity "

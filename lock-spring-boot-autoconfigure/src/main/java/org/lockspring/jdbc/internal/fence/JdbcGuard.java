@@ -23,6 +23,7 @@ import org.lockspring.jdbc.internal.Routing;
 import org.lockspring.jdbc.internal.TableKind;
 import org.lockspring.jdbc.internal.TrailingWrites;
 import org.lockspring.sql.LockTables;
+import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.sql.internal.Snapshots;
@@ -120,6 +121,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	@Override
 	public void claim(String resource, FencingToken token, Admission admission) {
 		if (joinsCurrentTransaction()) {
+			compareSnapshot();
 			this.claims.claimInTransaction(begin(resource, token), false, this.statements);
 			return;
 		}
@@ -139,6 +141,22 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 			}
 		}
 		this.claims.claimAndCommit(begin(resource, token), connected, this.statements);
+	}
+
+	/**
+	 * Run the comparisons that claims have postponed. They would always pass once a
+	 * repetition has written the token.
+	 */
+	private void compareSnapshot() {
+		Snapshots.of(OpenTransaction.connection(this.dataSource)).ifPresent(Snapshots::runChecks);
+	}
+
+	/** Return whether the thread's transaction has kept its work despite an error. */
+	boolean survives(SQLException error) {
+		JdbcSession session = this.claims.table().session();
+		SqlError kind = session.classify(error);
+		return !session.dialect().has(SqlTrait.ABORTS_ON_ERROR)
+				&& !session.dialect().hasRolledBack(session, kind, error.getErrorCode());
 	}
 
 	/** Return whether a claim would be refused as read-only. Does not connect. */
@@ -353,8 +371,11 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 		@Override
 		public boolean repeat(List<Member> members) {
-			return joinsCurrentTransaction()
-					&& JdbcGuard.this.claims.repeatJointly(beginAll(members), claimants(members));
+			if (!joinsCurrentTransaction()) {
+				return false;
+			}
+			compareSnapshot();
+			return JdbcGuard.this.claims.repeatJointly(beginAll(members), claimants(members));
 		}
 
 		@Override

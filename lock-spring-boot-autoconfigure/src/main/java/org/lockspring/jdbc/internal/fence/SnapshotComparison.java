@@ -21,10 +21,10 @@ import org.lockspring.transaction.internal.TransactionConflictException;
 record SnapshotComparison(JdbcSession session, List<FenceClaim> claims, Supplier<Rows> lock, Supplier<Rows> read) {
 
 	/**
-	 * Leave the comparison to the transaction's first query, if there has been none. Only
-	 * a trigger can have taken the snapshot then, and the comparison would take it.
-	 * Meanwhile the locked rows keep others out, and the claims are repeated before the
-	 * commit.
+	 * Leave the comparison to the transaction's first query, or else to its commit, if
+	 * there has been none. Only a trigger can have taken the snapshot then, and the
+	 * comparison would take it. Meanwhile the locked rows keep others out, and the claims
+	 * are repeated before the commit.
 	 */
 	boolean postpone(Rows newest) {
 		Snapshots seen = this.session.withConnection(Snapshots::of).filter(Snapshots::hasOnlyWritten).orElse(null);

@@ -1,17 +1,20 @@
 package org.lockspring.jdbc.internal.fence;
 
 import java.lang.reflect.UndeclaredThrowableException;
+import java.sql.BatchUpdateException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Arrays;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.DriverCall;
-import org.lockspring.jdbc.internal.LostTransactions;
 
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -36,7 +39,7 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 	 * @param survivesError whether to commit what a failed statement has left, as
 	 * auto-commit would for the other rows of a batch
 	 */
-	@Nullable Object run(DriverCall statement, BooleanSupplier survivesError) throws Throwable {
+	@Nullable Object run(DriverCall statement, Predicate<SQLException> survivesError) throws Throwable {
 		// Spring suspends all other holders itself. This is the one of a completed JPA
 		// transaction
 		Object holder = (TransactionSynchronizationManager
@@ -54,8 +57,8 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 					return new Result(statement.run(), null);
 				}
 				catch (SQLException ex) {
-					if (LostTransactions.isDisconnection(ex) || !survivesError.getAsBoolean()) {
-						throw new UndeclaredThrowableException(ex);
+					if (!survivesError.test(ex)) {
+						throw new UndeclaredThrowableException(rolledBack(ex));
 					}
 					return new Result(null, ex);
 				}
@@ -78,6 +81,20 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 				TransactionSynchronizationManager.bindResource(this.dataSource, holder);
 			}
 		}
+	}
+
+	/** A driver still counts the rows that a batch has changed before its error. */
+	private static SQLException rolledBack(SQLException error) {
+		if (!(error instanceof BatchUpdateException batch) || batch.getLargeUpdateCounts() == null
+				|| LongStream.of(batch.getLargeUpdateCounts()).allMatch((rows) -> rows == Statement.EXECUTE_FAILED)) {
+			return error;
+		}
+		long[] counts = new long[batch.getLargeUpdateCounts().length];
+		Arrays.fill(counts, Statement.EXECUTE_FAILED);
+		SQLException undone = new BatchUpdateException(batch.getMessage(), batch.getSQLState(), batch.getErrorCode(),
+				counts, batch.getCause());
+		undone.setNextException(batch.getNextException());
+		return undone;
 	}
 
 	private record Result(@Nullable Object value, @Nullable SQLException error) {

@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
@@ -24,7 +24,11 @@ import org.lockspring.jdbc.internal.ConnectionRules;
 import org.lockspring.jdbc.internal.ConnectionWrapper;
 import org.lockspring.jdbc.internal.DriverCall;
 import org.lockspring.jdbc.internal.ForeignTransactions;
+import org.lockspring.jdbc.internal.LostTransactions;
+import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.ReplicaReads;
+import org.lockspring.sql.internal.SqlEffect;
+import org.lockspring.sql.internal.SqlKind;
 import org.lockspring.transaction.internal.TransactionGuard;
 import org.lockspring.transaction.internal.TransactionState;
 import org.lockspring.transaction.internal.fence.TransactionFence;
@@ -47,20 +51,50 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	@Override
-	public @Nullable Object runFenced(Connection connection, boolean atomic, DriverCall statement) throws Throwable {
-		// A database that keeps the first claim aborts its transaction after an error
-		BooleanSupplier survivesError = () -> !atomic && this.guards.current()
-			.stream()
-			.filter(FencingGuard::joinsCurrentTransaction)
-			.noneMatch(FencingGuard::keepsFirstClaim);
+	public boolean isGuarded() {
+		return findGuard(this.guards.current().stream()).isPresent();
+	}
+
+	@Override
+	public boolean canWrite(Connection connection) {
+		if (isManaged(connection)) {
+			return OpenTransaction.canWrite(this.dataSource);
+		}
 		try {
-			return new StatementTransaction(this.dataSource, connection, this.fence::register).run(statement,
-					survivesError);
+			return !connection.isReadOnly() && !this.replicas.isReplica(connection);
+		}
+		catch (SQLException ex) {
+			LostTransactions.failed(connection, ex);
+			throw new UncategorizedSQLException("Ask whether the connection can write", null, ex);
+		}
+	}
+
+	@Override
+	public @Nullable Object runFenced(Connection connection, SqlKind kind, DriverCall statement) throws Throwable {
+		List<ManagedLease> leases = CurrentLock.leases().stream().map(ManagedLease::of).toList();
+		try {
+			return new StatementTransaction(this.dataSource, connection, this.fence::register).run(() -> {
+				// If it commits the claim, the repetition is too late to undo anything
+				if (kind.has(SqlEffect.MAY_COMMIT)) {
+					leases.forEach((lease) -> lease.committed(false));
+				}
+				return statement.run();
+			}, (error) -> !kind.isAtomic() && survives(error));
+		}
+		catch (SQLException ex) {
+			throw UnfenceableSql.explainStatement(ex, leases);
 		}
 		catch (RuntimeException ex) {
-			CurrentLock.leases().forEach((lease) -> noteRefusal(ManagedLease.of(lease)));
-			throw ex;
+			leases.forEach(WriteFence::noteRefusal);
+			throw UnfenceableSql.explainClaim(ex, leases);
 		}
+	}
+
+	private boolean survives(SQLException error) {
+		return !LostTransactions.isDisconnection(error) && !UnfenceableSql.includes(error)
+				&& findGuard(this.guards.current().stream())
+					.map((guard) -> ((JdbcGuard) TransactionGuard.of(guard)).survives(error))
+					.orElse(true);
 	}
 
 	/**
@@ -104,7 +138,7 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 			if (ex instanceof StaleFencingTokenException || TransactionState.current().status().isEmpty()) {
 				lease.lose(ex);
 			}
-			throw ex;
+			throw UnfenceableSql.explainClaim(ex, List.of(lease));
 		}
 	}
 
@@ -114,14 +148,23 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	private Optional<FencingGuard> findGuard(ManagedLease lease) {
-		return this.fence.guards(lease)
+		return findGuard(this.fence.guards(lease));
+	}
+
+	private Optional<FencingGuard> findGuard(Stream<FencingGuard> candidates) {
+		return candidates
 			.filter((guard) -> TransactionGuard.of(guard) instanceof JdbcGuard database
 					&& database.guards(this.dataSource))
 			.findFirst();
 	}
 
-	/** Return whether the connection is that of the thread's transaction. */
-	private boolean isBound(Connection connection) {
+	@Override
+	public boolean isManaged(Connection connection) {
+		return TransactionState.current().isOpen() && OpenTransaction.isCurrent(this.dataSource) && isBound(connection);
+	}
+
+	@Override
+	public boolean isBound(Connection connection) {
 		try {
 			return TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder bound
 					&& bound.getConnectionHandle() != null
