@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInstance;
+import org.lockspring.backend.internal.StoredNames;
 import org.lockspring.databases.Callers.Caller;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -132,6 +133,16 @@ abstract class DatabaseFixture {
 			.until(() -> this.observer
 				.queryForList("SELECT 1 FROM information_schema.processlist WHERE id = ?", session)
 				.isEmpty());
+	}
+
+	/** Claim and write as a successor on another instance would. */
+	void overtake(Instance instance, String key) {
+		instance.expire(key);
+		this.observer.update("DELETE FROM lock_fence WHERE resource LIKE ?", "%" + key + "%");
+		this.observer.update(
+				"INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) VALUES (?, ?, 'successor', ?, NOW())",
+				new StoredNames(Instance.NAMESPACE).of(key), Long.MAX_VALUE / 2, Instance.NAMESPACE);
+		this.observer.update("UPDATE account SET balance = 10 WHERE id = 1");
 	}
 
 	/** Return a key that has no row yet, and sorts after all earlier ones. */

@@ -9,6 +9,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
+import org.lockspring.LockMode;
+import org.lockspring.LockRequest;
 import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
@@ -106,6 +108,12 @@ final class Instance implements AutoCloseable {
 
 	HikariDataSource dataSource() {
 		return (HikariDataSource) this.pool;
+	}
+
+	/** Run code under a CORRECTNESS lock, without a transaction. */
+	void fenced(String key, Runnable work) {
+		get(LockTemplate.class).executeWithoutResult(LockRequest.of(key).withMode(LockMode.CORRECTNESS),
+				(lease) -> work.run());
 	}
 
 	void inTransaction(Runnable work) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.internal.ConnectionWrapper;
 import org.lockspring.jdbc.internal.FencedConnection;
@@ -25,8 +26,8 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
  * On InnoDB, a transaction that may have lost its claim repeats it before the commit.
@@ -117,13 +118,15 @@ class UndoneClaimTests {
 			String key = newKey();
 			this.instance.methods().now(key, Methods.NOTHING);
 			AtomicBoolean overtaken = new AtomicBoolean();
-			assertThatExceptionOfType(StaleFencingTokenException.class)
-				.isThrownBy(() -> this.instance.methods().now(key, () -> {
+			// The outcome is unknown after SQL that may have written and committed
+			Throwable refusal = catchThrowable(() -> this.instance.methods().now(key, () -> {
 					Connection connection = DataSourceUtils.getConnection(this.instance.jdbc().getDataSource());
 					assertThatNoException().isThrownBy(() -> ending.of(connection));
 					overtaken.set(claimAsANewerHolder(key));
 					this.instance.add(1, 10);
 				}));
+			assertThat((refusal instanceof LockOutcomeUnknownException) ? refusal.getCause() : refusal)
+				.isInstanceOf(StaleFencingTokenException.class);
 			assertThat(overtaken).isTrue();
 			assertThat(this.instance.balance(1)).isZero();
 		}

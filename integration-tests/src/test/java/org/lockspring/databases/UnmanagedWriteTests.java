@@ -15,11 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.LockLostException;
-import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
-import org.lockspring.LockRequest;
-import org.lockspring.backend.internal.StoredNames;
-import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.testing.UsesServer;
@@ -61,12 +57,12 @@ class UnmanagedWriteTests {
 		@ParameterizedTest
 		@ValueSource(strings = { "statement", "batch", "procedure", "commit", "auto-commit on", "SQL" })
 		void stalledHolderCannotWriteWithoutAManager(String how) {
-			locked(newKey(), () -> write(how));
+			this.jdbc.fenced(newKey(), () -> write(how));
 			assertThat(this.jdbc.balance(1)).as("a valid holder").isEqualTo(1);
 			this.observer.update("UPDATE account SET balance = 0");
 
 			String key = newKey();
-			assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(() -> locked(key, () -> {
+			assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(() -> this.jdbc.fenced(key, () -> {
 				overtake(this.jdbc, key);
 				write(how);
 			}));
@@ -114,7 +110,7 @@ class UnmanagedWriteTests {
 
 		@Test
 		void rollbackByHandStaysARollback() {
-			locked(newKey(), () -> byHand(Connection::rollback));
+			this.jdbc.fenced(newKey(), () -> byHand(Connection::rollback));
 			assertThat(this.jdbc.balance(1)).isZero();
 		}
 
@@ -183,7 +179,7 @@ class UnmanagedWriteTests {
 							List.of(new Object[] { 6 }, new Object[] { 1 }, new Object[] { 7 })));
 			batch.run();
 			List<Integer> expected = takeNewAccounts();
-			locked(newKey(), batch);
+			this.jdbc.fenced(newKey(), batch);
 			assertThat(takeNewAccounts()).isEqualTo(expected);
 			assertThat(expected).as("survivors").matches((kept) -> this.engine != Engine.MYSQL || kept.size() == 2);
 		}
@@ -193,22 +189,6 @@ class UnmanagedWriteTests {
 					Integer.class);
 			this.observer.update("DELETE FROM account WHERE id > 5");
 			return found;
-		}
-
-		private void locked(String key, Runnable work) {
-			this.jdbc.get(LockTemplate.class)
-				.executeWithoutResult(LockRequest.of(key).withMode(LockMode.CORRECTNESS), (lease) -> work.run());
-		}
-
-		/** Claim and write as a successor on another instance would. */
-		private void overtake(Instance instance, String key) {
-			instance.expire(key);
-			this.observer.update("DELETE FROM lock_fence WHERE resource LIKE ?", "%" + key + "%");
-			this.observer.update(
-					"INSERT INTO lock_fence (resource, token, owner, namespace, updated_at) "
-							+ "SELECT ?, ?, 'successor', namespace, updated_at FROM lock_fence LIMIT 1",
-					new StoredNames(Instance.NAMESPACE).of(key), Long.MAX_VALUE / 2);
-			this.observer.update("UPDATE account SET balance = 10 WHERE id = 1");
 		}
 
 		private static void afterCompletion(Runnable listener) {

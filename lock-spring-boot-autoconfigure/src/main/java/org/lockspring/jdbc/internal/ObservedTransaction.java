@@ -143,7 +143,7 @@ final class ObservedTransaction {
 	}
 
 	private @Nullable Report findMissedCommit(SqlKind kind, LockLease lease) throws SQLException {
-		if (kind.has(SqlEffect.CONTROLS)) {
+		if (kind.has(SqlEffect.CONTROLS) && (kind.has(SqlEffect.SEVERAL) || !isOpen())) {
 			return ForeignTransactions.script(lease);
 		}
 		if (this.modeChanged || (this.begun == Begun.UNKNOWN && this.target.getAutoCommit())) {
@@ -221,7 +221,7 @@ final class ObservedTransaction {
 			throw ex;
 		}
 		finally {
-			boolean certain = succeeded && !kind.has(SqlEffect.SEVERAL);
+			boolean certain = succeeded && kind.isAtomic();
 			if (kind.has(SqlEffect.CONFIGURES)) {
 				noteBoundary(kind, open, certain);
 			}

@@ -9,6 +9,9 @@ public enum SqlEffect {
 	/** Reads a table without locking its rows, and so from the snapshot. */
 	QUERIES,
 
+	/** Reads the catalog or checksums, for which InnoDB can take the snapshot. */
+	INSPECTS,
+
 	/** Changes rows. */
 	WRITES,
 

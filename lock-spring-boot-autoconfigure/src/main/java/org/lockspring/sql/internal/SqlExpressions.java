@@ -59,9 +59,8 @@ final class SqlExpressions {
 			case "TABLE" -> replace(Block.READING);
 			case "FROM", "JOIN", "USING" -> {
 				// Without a statement, FROM is part of a function's arguments
-				if (this.block == Block.STATEMENT && !last.equals("DELETE") && !last.equals("DISTINCT")
-						&& hasSnapshot(next)) {
-					this.block = Block.READING;
+				if (this.block == Block.STATEMENT && !last.equals("DELETE") && !last.equals("DISTINCT")) {
+					table(next);
 				}
 			}
 			case "UPDATE", "SHARE", "DELETE" -> {
@@ -83,9 +82,13 @@ final class SqlExpressions {
 		}
 	}
 
-	private static boolean hasSnapshot(String table) {
-		return !table.equals("DUAL") && !table.startsWith("INFORMATION_SCHEMA.")
-				&& !table.startsWith("PERFORMANCE_SCHEMA.");
+	private void table(String name) {
+		if (name.startsWith("INFORMATION_SCHEMA.") || name.startsWith("PERFORMANCE_SCHEMA.")) {
+			this.effects.add(SqlEffect.INSPECTS);
+		}
+		else if (!name.equals("DUAL")) {
+			this.block = Block.READING;
+		}
 	}
 
 	private void write() {

@@ -73,7 +73,7 @@ public final class SqlKind {
 
 	/** Return whether a transaction at REPEATABLE READ may have a snapshot afterwards. */
 	public boolean mayTakeSnapshot(SqlSyntax syntax) {
-		return mayReadSnapshot() || (syntax != SqlSyntax.MYSQL && has(SqlEffect.EVALUATES));
+		return mayReadSnapshot() || has((syntax == SqlSyntax.MYSQL) ? SqlEffect.INSPECTS : SqlEffect.EVALUATES);
 	}
 
 	private boolean runsCode() {

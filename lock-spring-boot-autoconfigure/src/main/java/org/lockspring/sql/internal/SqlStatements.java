@@ -12,6 +12,7 @@ import static org.lockspring.sql.internal.SqlEffect.CONFIGURES;
 import static org.lockspring.sql.internal.SqlEffect.CONTROLS;
 import static org.lockspring.sql.internal.SqlEffect.ENDS;
 import static org.lockspring.sql.internal.SqlEffect.EVALUATES;
+import static org.lockspring.sql.internal.SqlEffect.INSPECTS;
 import static org.lockspring.sql.internal.SqlEffect.MAY_COMMIT;
 import static org.lockspring.sql.internal.SqlEffect.QUERIES;
 import static org.lockspring.sql.internal.SqlEffect.RUNS_PROGRAM;
@@ -31,6 +32,8 @@ final class SqlStatements {
 
 	private static final Set<String> EXPLAINABLE = Set.of("SELECT", "WITH", "VALUES", "TABLE", "INSERT", "UPDATE",
 			"DELETE", "MERGE", "REPLACE", "EXECUTE", "CREATE", "DECLARE", "REFRESH");
+
+	private static final Set<String> SESSION_STATE = Set.of("WARNINGS", "ERRORS", "VARIABLES", "SESSION");
 
 	private static final Pattern AUTO_COMMIT = Pattern.compile("(?:.*[.`\"]|@@)?AUTOCOMMIT");
 
@@ -91,10 +94,16 @@ final class SqlStatements {
 	private void command(List<String> words) {
 		boolean postgres = this.syntax == SqlSyntax.POSTGRESQL;
 		switch (word(words, 0)) {
-			case "SHOW", "USE", "LISTEN", "UNLISTEN", "NOTIFY", "FETCH", "MOVE", "CLOSE", "SAVEPOINT", "RELEASE",
+			case "USE", "LISTEN", "UNLISTEN", "NOTIFY", "FETCH", "MOVE", "CLOSE", "SAVEPOINT", "RELEASE",
 					"DEALLOCATE", "DISCARD", "KILL", "HELP" ->
 				{
 				}
+			case "SHOW" -> {
+				if (Collections.disjoint(words, SESSION_STATE)) {
+					add(INSPECTS);
+				}
+			}
+			case "CHECKSUM" -> add(INSPECTS);
 			case "SET" -> setting(words);
 			case "EXPLAIN", "DESCRIBE", "DESC" -> explanation(words);
 			case "CREATE", "ALTER", "DROP", "RENAME" -> definition(words);
@@ -116,7 +125,7 @@ final class SqlStatements {
 					commitsFirst();
 				}
 			}
-			case "UNLOCK", "RESET", "CHECKPOINT", "CHECKSUM" -> mayCommit();
+			case "UNLOCK", "RESET", "CHECKPOINT" -> mayCommit();
 			case "PREPARE" -> {
 				if (Set.of("TRANSACTION", "COMMIT").contains(word(words, 1))) {
 					add(CONTROLS, MAY_COMMIT, ENDS);
@@ -215,7 +224,7 @@ final class SqlStatements {
 	}
 
 	private void explanation(List<String> words) {
-		add(EVALUATES);
+		add(EVALUATES, INSPECTS);
 		if (words.stream().anyMatch((word) -> word.endsWith("ANALYZE") || word.endsWith("ANALYSE"))) {
 			explained(words);
 		}

@@ -30,14 +30,15 @@ class SqlKindTests {
 			MYSQL      |                | SELECT a FROM item WHERE b IN (1, 2) FOR UPDATE SKIP LOCKED
 			MYSQL      |                | SELECT a FROM item LOCK IN SHARE MODE
 			MYSQL      |                | SELECT LAST_INSERT_ID(), FOUND_ROWS(), extract(year from now()) FROM DUAL
-			MYSQL      |                | SELECT id FROM information_schema.processlist
+			MYSQL      | INSPECTS       | SELECT id FROM information_schema.processlist
 			MYSQL      |                | SELECT owner FROM lock_fence WHERE 1 = 0
 			MYSQL      |                | ROLLBACK WORK TO SAVEPOINT a
 			MYSQL      |                | CREATE TEMPORARY TABLE a (b INT)
 			MYSQL      |                | SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED
 			MYSQL      |                | SET @old = @@autocommit
-			MYSQL      |                | EXPLAIN UPDATE item SET a = 1
-			MYSQL      |                | DESCRIBE item
+			MYSQL      | INSPECTS       | EXPLAIN UPDATE item SET a = 1
+			MYSQL      | INSPECTS       | DESCRIBE item
+			MYSQL      |                | SHOW WARNINGS
 			MYSQL      |                | USE other
 			MYSQL      | WRITES         | insert into shop.item (a) select b from other on duplicate key update a = values(a)
 			MYSQL      | WRITES         | UPDATE item SET a = 'it\\'s late; start now';
@@ -65,7 +66,7 @@ class SqlKindTests {
 			POSTGRESQL |                | FETCH ALL FROM a
 			POSTGRESQL |                | CREATE FUNCTION a() RETURNS INT BEGIN ATOMIC DELETE FROM item; SELECT 1; END
 			POSTGRESQL | WRITES         | UPDATE item SET a = a + 1 WHERE a IS DISTINCT FROM b
-			POSTGRESQL | WRITES         | EXPLAIN (ANALYZE, BUFFERS) DELETE FROM item
+			POSTGRESQL | INSPECTS WRITES | EXPLAIN (ANALYZE, BUFFERS) DELETE FROM item
 			POSTGRESQL | QUERIES WRITES | INSERT INTO item SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM item)
 			POSTGRESQL | QUERIES WRITES | WITH gone AS (DELETE FROM item RETURNING id) SELECT id FROM gone
 			POSTGRESQL | RUNS_PROGRAM   | DO $$ BEGIN UPDATE item SET a = 1; COMMIT; END $$

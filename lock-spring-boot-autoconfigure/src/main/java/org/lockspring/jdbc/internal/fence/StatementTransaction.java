@@ -94,6 +94,7 @@ record StatementTransaction(DataSource dataSource, Connection connection,
 		SQLException undone = new BatchUpdateException(batch.getMessage(), batch.getSQLState(), batch.getErrorCode(),
 				counts, batch.getCause());
 		undone.setNextException(batch.getNextException());
+		undone.addSuppressed(batch);
 		return undone;
 	}
 

@@ -72,14 +72,16 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	@Override
 	public @Nullable Object runFenced(Connection connection, SqlKind kind, DriverCall statement) throws Throwable {
 		List<ManagedLease> leases = CurrentLock.leases().stream().map(ManagedLease::of).toList();
+		PartialWork partial = new PartialWork(connection, kind, this::survives);
 		try {
 			return new StatementTransaction(this.dataSource, connection, this.fence::register).run(() -> {
 				// If it commits the claim, the repetition is too late to undo anything
 				if (kind.has(SqlEffect.MAY_COMMIT)) {
 					leases.forEach((lease) -> lease.committed(false));
 				}
+				partial.begin();
 				return statement.run();
-			}, (error) -> !kind.isAtomic() && survives(error));
+			}, partial::survives);
 		}
 		catch (SQLException ex) {
 			throw UnfenceableSql.explainStatement(ex, leases);
@@ -91,10 +93,9 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	private boolean survives(SQLException error) {
-		return !LostTransactions.isDisconnection(error) && !UnfenceableSql.includes(error)
-				&& findGuard(this.guards.current().stream())
-					.map((guard) -> ((JdbcGuard) TransactionGuard.of(guard)).survives(error))
-					.orElse(true);
+		return findGuard(this.guards.current().stream())
+			.map((guard) -> ((JdbcGuard) TransactionGuard.of(guard)).survives(error))
+			.orElse(true);
 	}
 
 	/**
