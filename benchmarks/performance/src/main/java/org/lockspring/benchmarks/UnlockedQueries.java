@@ -1,5 +1,6 @@
 package org.lockspring.benchmarks;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -7,6 +8,7 @@ import java.util.stream.IntStream;
 
 import javax.sql.DataSource;
 
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import org.lockspring.testing.InnoDbServer;
 import org.lockspring.testing.InstalledServer;
 import org.lockspring.testing.MySqlServer;
@@ -19,7 +21,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The cost of observing MySQL's connections for code without a lock. The same pool is
+ * The cost of observing connections for code without a lock. The same pool is
  * used with and without its wrapper, in turns, so that noise affects both alike.
  */
 final class UnlockedQueries implements Workload {
@@ -43,34 +45,42 @@ final class UnlockedQueries implements Workload {
 
 	@Override
 	public String title() {
-		return "Statements without a lock on MySQL";
+		return "Statements without a lock";
 	}
 
 	@Override
-	public void run(Session session) {
+	public void run(Session session) throws IOException {
+		try (EmbeddedPostgres server = WholeJob.startDatabase()) {
+			run(session, "PostgreSQL", new DriverManagerDataSource(server.getJdbcUrl("postgres", "postgres"), "postgres", ""));
+		}
 		if (!InstalledServer.MYSQL.isAvailable()) {
-			session.results().skip(ID, "LOCK_TEST_SERVERS lacks this server");
+			session.results().skip(ID, "LOCK_TEST_SERVERS lacks MySQL");
 			return;
 		}
-		try (InnoDbServer server = MySqlServer.start();
-				ConfigurableApplicationContext application = start(session, server.freshDatabase())) {
+		try (InnoDbServer server = MySqlServer.start()) {
+			run(session, "MySQL", server.freshDatabase());
+		}
+	}
+
+	private static void run(Session session, String product, DriverManagerDataSource database) {
+		try (ConfigurableApplicationContext application = start(session, database)) {
 			DataSource bean = application.getBean(DataSource.class);
 			Client observed = new Client(bean);
 			Client plain = new Client((DataSource) ((InfrastructureProxy) bean).getWrappedObject());
 			plain.jdbc().execute("CREATE TABLE account (id INT PRIMARY KEY, balance INT NOT NULL)");
 			plain.jdbc().batchUpdate("INSERT INTO account VALUES (?, 0)", ROWS);
-			compare(session, "one row", plain, observed, (client) -> client.jdbc().queryForList(QUERY, 1, 1));
-			compare(session, "one row in a transaction", plain, observed,
+			compare(session, product + ", one row", plain, observed, (client) -> client.jdbc().queryForList(QUERY, 1, 1));
+			compare(session, product + ", one row in a transaction", plain, observed,
 					(client) -> client.transactions().execute((status) -> client.jdbc().queryForList(QUERY, 1, 1)));
-			compare(session, "1000 rows", plain, observed, (client) -> client.jdbc().queryForList(QUERY, 0, 999));
-			compare(session, "a batch of 1000", plain, observed,
+			compare(session, product + ", 1000 rows", plain, observed, (client) -> client.jdbc().queryForList(QUERY, 0, 999));
+			compare(session, product + ", a batch of 1000", plain, observed,
 					(client) -> client.jdbc().batchUpdate("UPDATE account SET balance = 0 WHERE id = ?", ROWS));
 		}
 	}
 
 	private static ConfigurableApplicationContext start(Session session, DriverManagerDataSource database) {
 		return OurLocks.application(LockingAccountApplication.class, session.redis().port(), Contestants.TTL)
-			.run("--spring.datasource.url=" + database.getUrl(), "--spring.datasource.username=root",
+			.run("--spring.datasource.url=" + database.getUrl(), "--spring.datasource.username=" + database.getUsername(),
 					"--lock.tables.initialize=always");
 	}
 
