@@ -114,7 +114,7 @@ class RequestCountTests {
 				has read,      memory,      1,    0,     7,   14,  14
 				has read,      memory,      5,    0,     6,   13,  13
 				separate,      memory,      1,    0,     4,   9,   8
-				once,          memory,      1,    0,     7,   9,   9
+				once,          memory,      1,    0,     8,   10,  10
 				correct,       jdbc,        1,    0,     6,   9,   8
 				correct,       jdbc,        20,   0,     6,   11,  27
 				correct,       transaction, 1,    0,     4,   7,   7

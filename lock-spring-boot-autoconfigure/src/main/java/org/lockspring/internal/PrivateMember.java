@@ -51,14 +51,6 @@ public enum PrivateMember {
 	/** Public, but the library is no dependency. */
 	JDBC_PROXY_TARGET("net.ttddyy.dsproxy.proxy.ProxyJdbcObject", "getTarget()"),
 
-	JPA_MANAGER_INITIALIZER("org.springframework.orm.jpa.JpaTransactionManager", "entityManagerInitializer"),
-
-	JPA_FACTORY_INITIALIZER("org.springframework.orm.jpa.AbstractEntityManagerFactoryBean", "entityManagerInitializer"),
-
-	JPA_FACTORY_BEAN(
-			"org.springframework.orm.jpa.AbstractEntityManagerFactoryBean$ManagedEntityManagerFactoryInvocationHandler",
-			"entityManagerFactoryBean"),
-
 	SQL_RESTRICTION("org.hibernate.persister.entity.AbstractEntityPersister", "sqlWhereStringTemplate",
 			"an entity that its @SQLRestriction hides counts as deleted"),
 

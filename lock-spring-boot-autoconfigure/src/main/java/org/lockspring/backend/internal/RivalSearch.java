@@ -3,6 +3,7 @@ package org.lockspring.backend.internal;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRun;
@@ -25,6 +26,16 @@ public record RivalSearch(Instant before, int limit, Function<List<StoredRun>, @
 	 */
 	public @Nullable LockRun in(RunStore store, String name) {
 		return this.choice.apply(store.latestPeriods(name, this.before, this.limit));
+	}
+
+	/**
+	 * Return a search that has another result if there are no periods at all.
+	 * @param substitute supplies that result
+	 * @return the search
+	 */
+	public RivalSearch orIfEmpty(Supplier<@Nullable LockRun> substitute) {
+		return new RivalSearch(this.before, this.limit,
+				(runs) -> runs.isEmpty() ? substitute.get() : this.choice.apply(runs));
 	}
 
 }

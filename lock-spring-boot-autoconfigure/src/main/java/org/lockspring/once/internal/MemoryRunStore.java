@@ -16,7 +16,6 @@ import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.backend.TransactionLocks.Section;
 import org.lockspring.backend.internal.RivalSearch;
-import org.lockspring.backend.internal.RunLookup;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
 
@@ -139,11 +138,6 @@ public final class MemoryRunStore implements RunStore, AopInfrastructureBean {
 	/** No other namespace shares this store. */
 	@Override
 	public @Nullable String firstName(String from) {
-		return null;
-	}
-
-	@Override
-	public @Nullable RunLookup lookUp(Call call, String name, RivalSearch rival) {
 		return null;
 	}
 

@@ -22,7 +22,6 @@ import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.TransactionLocks;
 import org.lockspring.backend.internal.RivalSearch;
-import org.lockspring.backend.internal.RunLookup;
 import org.lockspring.backend.internal.RunStore;
 import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.core.internal.section.MethodCallback;
@@ -125,11 +124,6 @@ class VirtualRuns implements RunStore {
 	@Override
 	public Instant now() {
 		return this.time;
-	}
-
-	@Override
-	public RunLookup lookUp(TransactionLocks.Call call, String name, RivalSearch rival) {
-		return null;
 	}
 
 	@Override

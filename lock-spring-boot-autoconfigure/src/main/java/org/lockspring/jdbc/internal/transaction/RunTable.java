@@ -12,19 +12,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
 import org.lockspring.LockRun;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.backend.internal.RivalSearch;
-import org.lockspring.backend.internal.RunLookup;
 import org.lockspring.backend.internal.StoredRun;
 import org.lockspring.jdbc.internal.AutoCommitDataSource;
 import org.lockspring.jdbc.internal.CleanupSession;
 import org.lockspring.jdbc.internal.JdbcSession;
-import org.lockspring.once.internal.RunPeriods;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
@@ -81,49 +78,8 @@ record RunTable(JdbcSession session) {
 	// For a range, PostgreSQL may expect many rows, and search all runs by their start
 	private static final String LATEST_OF_NAME = SELECT + "name = :first" + RUNS + ", outcome {limit}";
 
-	/** The join returns the clock even if there is no run. */
-	private static final String LOOKUP = " FROM (SELECT 1 AS one) o LEFT JOIN (" + SELECT
-			+ "name = :name AND (period < :before OR period = :period) AND outcome <> :empty "
-			+ "ORDER BY period DESC {limit}) r ON o.one = 1 ORDER BY r.period DESC";
-
-	/** The columns of a lookup that follow those of a run. */
-	private static final int CLOCK_COLUMN = 7;
-
-	private static final int REPLICA_COLUMN = 8;
-
-	/** The values of that column on a primary. */
-	private static final Pattern PRIMARY = Pattern.compile("(0|OFF)+");
-
 	Instant now() {
-		return time(this.session.query("{clock}").get(0).number(0));
-	}
-
-	private static Instant time(long micros) {
-		return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
-	}
-
-	/** Read the clock, the latest periods and the run of {@code forever} at once. */
-	RunLookup lookUp(String name, RivalSearch rival) {
-		List<SqlRow> rows = this.session.query("SELECT r.*, {now}, " + replicaFlags() + LOOKUP,
-				Map.of("name", new SqlKey(name), "before", MILLIS.format(rival.before()), "period", RunPeriods.FOREVER,
-						"rows", rival.limit() + 1));
-		SqlRow first = rows.get(0);
-		LockRun found = rival.choice().apply(periods(rows).stream().limit(rival.limit()).toList());
-		// Other outcomes can change. A proxy's replica may still have a deleted record
-		if (found == null && first.text(1).equals(RunPeriods.FOREVER) && first.text(3).equals(Outcome.COMMITTED.name())
-				&& PRIMARY.matcher(first.text(REPLICA_COLUMN)).matches()) {
-			found = run(first);
-		}
-		return new RunLookup(time(first.number(CLOCK_COLUMN)), found);
-	}
-
-	/** InnoDB's {@link SqlText#IS_REPLICA} is no query that another one can contain. */
-	private String replicaFlags() {
-		if (this.session.isInnoDb()) {
-			return "CONCAT(@@read_only, @@innodb_read_only)";
-		}
-		return this.session.dialect().text(SqlText.IS_REPLICA).isEmpty() ? "0"
-				: "(SELECT COUNT(*) FROM ({is_replica}) replica)";
+		return Instant.EPOCH.plus(this.session.query("{clock}").get(0).number(0), ChronoUnit.MICROS);
 	}
 
 	/**

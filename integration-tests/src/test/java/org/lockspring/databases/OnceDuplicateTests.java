@@ -1,15 +1,12 @@
 package org.lockspring.databases;
 
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import javax.sql.DataSource;
 
-import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
-import org.hibernate.Session;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +15,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockRun;
-import org.lockspring.LockUnavailableException;
 import org.lockspring.WorkAlreadyDoneException;
 import org.lockspring.databases.Callers.Caller;
 import org.lockspring.databases.Callers.Holder;
@@ -27,7 +23,6 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -38,26 +33,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-/** One query finds a duplicate of {@code forever}, where its transaction would agree. */
+/** Only a record that the transaction of the run would find makes a call a duplicate. */
 @Tag("slow")
-class OnceLookupTests {
-
-	@Test
-	void oneQueryFindsADuplicateOnH2() {
-		Statements statements = new Statements();
-		DataSource database = new DriverManagerDataSource("jdbc:h2:mem:once-lookup;DB_CLOSE_DELAY=-1");
-		try (Instance instance = new Instance(Disguise.pool(database, statements), "memory")) {
-			instance.methods().once("first", Methods.NOTHING);
-			instance.methods().once("second", Methods.NOTHING);
-			statements.clear();
-			duplicate(instance, "second");
-			assertThat(statements.all()).filteredOn((sql) -> sql.contains("lock_run")).hasSize(1);
-		}
-	}
+class OnceDuplicateTests {
 
 	private static LockRun duplicate(Instance instance, String key) {
 		Throwable refusal = catchThrowable(() -> instance.methods().once(key, Methods.NOTHING));
@@ -86,23 +67,6 @@ class OnceLookupTests {
 					}
 
 				});
-				tenant.methods().once(newKey(), Methods.NOTHING);
-				assertRuns(tenant, key);
-			}
-		}
-
-		@Test
-		void initializerOfEntityManagersCanChooseTheSchema() {
-			this.observer.execute("CREATE SCHEMA south; CREATE TABLE south.lock_run (LIKE lock_run INCLUDING ALL)");
-			String key = done();
-			HikariDataSource pool = Instance.pool(this.database, 4);
-			pool.setSchema("public");
-			try (Instance tenant = new Instance(pool, "memory", JpaUsers.PROPERTY, "lock.intended.shared-once-key=*")) {
-				this.observer.execute("CREATE TABLE south.lock_fence (LIKE lock_fence INCLUDING ALL)");
-				tenant.get(JpaTransactionManager.class)
-					.setEntityManagerInitializer(
-							(entities) -> entities.unwrap(Session.class).doWork((held) -> held.setSchema("south")));
-				tenant.methods().once(newKey(), Methods.NOTHING);
 				assertRuns(tenant, key);
 			}
 		}
@@ -123,51 +87,7 @@ class OnceLookupTests {
 			router.afterPropertiesSet();
 			LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy(router);
 			try (Instance routed = new Instance(DataSource.class, lazy, "memory")) {
-				routed.methods().once(newKey(), Methods.NOTHING);
 				assertRuns(routed, done());
-			}
-		}
-
-		@Test
-		void refusedLookupIsNotSentAgain() {
-			AtomicInteger refusals = new AtomicInteger();
-			HikariDataSource pool = Disguise.pool(this.database, (call) -> {
-				if (call.getMethod().getName().equals("prepareStatement")
-						&& call.getArguments()[0].toString().startsWith("SELECT r.*")) {
-					refusals.incrementAndGet();
-					throw new SQLException("The statement is not allowed", "42000");
-				}
-				return call.proceed();
-			});
-			try (Instance filtered = new Instance(pool, "memory")) {
-				String key = done();
-				for (int i = 0; i < 3; i++) {
-					assertThat(duplicate(filtered, key).key()).isEqualTo(key);
-				}
-				assertThat(refusals).hasValue(1);
-			}
-		}
-
-		@Test
-		void lookupOutlastsAMissingTable() {
-			String key = done();
-			this.observer.execute("ALTER TABLE public.lock_run RENAME TO missing");
-			Throwable failure = catchThrowable(() -> this.instance.methods().once(key, Methods.NOTHING));
-			this.observer.execute("ALTER TABLE missing RENAME TO lock_run");
-			assertThat(failure).isInstanceOf(LockUnavailableException.class).hasMessageContaining("is missing");
-			assertThat(requestsOfDuplicate(this.instance, key)).hasSize(1);
-		}
-
-		@Test
-		void duplicateIsOneQueryWithJpa() {
-			try (Instance jpa = new Instance(Instance.pool(this.requests.database(), 4), "memory", JpaUsers.PROPERTY,
-					"lock.intended.shared-once-key=*")) {
-				String key = done();
-				JpaUsers.Jobs jobs = jpa.get(JpaUsers.Jobs.class);
-				assertThat(this.requests.of(4, (request) -> true,
-						() -> jobs.request(() -> assertThatExceptionOfType(WorkAlreadyDoneException.class)
-							.isThrownBy(() -> jobs.once(key, Methods.NOTHING)))))
-					.hasSize(1);
 			}
 		}
 
@@ -179,18 +99,6 @@ class OnceLookupTests {
 
 		MySql() {
 			super(Engine.MYSQL);
-		}
-
-		@Test
-		void duplicateIsOneQueryBehindDruidsWall() throws SQLException {
-			DruidDataSource druid = new DruidDataSource();
-			druid.setUrl(this.requests.database().getUrl());
-			druid.setUsername(this.database.getUsername());
-			druid.setPassword(this.database.getPassword());
-			druid.setFilters("wall");
-			try (Instance walled = new Instance(DruidDataSource.class, druid, "memory")) {
-				assertThat(requestsOfDuplicate(walled, done())).hasSize(1);
-			}
 		}
 
 	}
@@ -209,20 +117,6 @@ class OnceLookupTests {
 
 		InnoDb(Engine engine) {
 			super(engine);
-		}
-
-		@Test
-		void recordOnAReplicaIsNotTrusted() {
-			String key = done();
-			// The setting does not apply to an administrator
-			this.observer.execute("SET GLOBAL read_only = ON");
-			try {
-				assertThat(requestsOfDuplicate(this.instance, key))
-					.anyMatch((request) -> request.contains("INTO lock_run"));
-			}
-			finally {
-				this.observer.execute("SET GLOBAL read_only = OFF");
-			}
 		}
 
 		@ParameterizedTest
@@ -256,8 +150,6 @@ class OnceLookupTests {
 
 	abstract static class Contract extends DatabaseFixture {
 
-		Requests requests;
-
 		Instance instance;
 
 		Contract(Engine engine) {
@@ -266,9 +158,7 @@ class OnceLookupTests {
 
 		@BeforeAll
 		void startApplication() {
-			this.requests = closeAtTheEnd(new Requests(this));
-			this.instance = closeAtTheEnd(new Instance(Instance.pool(this.requests.database(), 4), "memory"));
-			done();
+			this.instance = start("memory");
 		}
 
 		/** Return a key whose work is done. */
@@ -278,10 +168,6 @@ class OnceLookupTests {
 			// Each instance has tokens of its own
 			this.observer.update("DELETE FROM lock_fence");
 			return key;
-		}
-
-		List<String> requestsOfDuplicate(Instance caller, String key) {
-			return this.requests.of(5, (request) -> true, () -> duplicate(caller, key));
 		}
 
 		void assertRuns(Instance caller, String key) {
@@ -296,17 +182,6 @@ class OnceLookupTests {
 
 		private static String name(String key) {
 			return Instance.NAMESPACE + ":{" + key + "}";
-		}
-
-		@Test
-		void duplicateIsOneQueryEvenOnAnInstanceThatHasNeverDoneTheWork() {
-			String key = done();
-			try (Instance other = new Instance(Instance.pool(this.requests.database(), 4), "memory")) {
-				LockRun fromTransaction = duplicate(other, key);
-				assertThat(requestsOfDuplicate(other, key)).singleElement().asString().contains("SELECT r.*");
-				assertThat(duplicate(other, key)).isEqualTo(fromTransaction);
-				assertThat(other.reports()).isEmpty();
-			}
 		}
 
 		@Test
