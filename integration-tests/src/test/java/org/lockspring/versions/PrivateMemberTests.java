@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 
@@ -43,7 +44,9 @@ class PrivateMemberTests {
 
 	@Test
 	void librariesOfThisSpringBootHaveAllMembers() {
-		assertThat(PrivateMember.values()).noneMatch(PrivateMember::isMissing);
+		// Older versions lack that method, and ForwardingErrorHandlerTests covers newer ones
+		assertThat(EnumSet.complementOf(EnumSet.of(PrivateMember.KAFKA_CLEAR_PARTITIONS)))
+			.noneMatch(PrivateMember::isMissing);
 	}
 
 	@Test

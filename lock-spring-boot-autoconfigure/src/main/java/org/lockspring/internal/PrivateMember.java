@@ -63,6 +63,9 @@ public enum PrivateMember {
 	KAFKA_BATCH_INTERCEPTOR("org.springframework.kafka.listener.AbstractMessageListenerContainer",
 			"getBatchInterceptor()", "a Kafka listener drops a batch whose lock is busy"),
 
+	/** Public, but only Spring Kafka 4.2 and later have and call it. */
+	KAFKA_CLEAR_PARTITIONS("org.springframework.kafka.listener.CommonErrorHandler", "clearThreadStateFor()"),
+
 	KAFKA_INTERCEPTS_FIRST("org.springframework.kafka.listener.AbstractMessageListenerContainer",
 			"isInterceptBeforeTx()", "a duplicate fails the whole batch of a Kafka transaction"),
 

@@ -3,19 +3,35 @@ package org.lockspring.messaging.internal.kafka;
 import java.util.Collection;
 
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.common.TopicPartition;
+import org.lockspring.internal.PrivateMember;
 
+import org.springframework.core.log.LogAccessor;
 import org.springframework.kafka.listener.CommonErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
 import org.springframework.kafka.support.TopicPartitionOffset;
 
-/** Leaves everything except the failures of listeners to the handler that it replaces. */
+/** Leaves everything that a subclass does not handle to the handler that it replaces. */
 abstract class ForwardingErrorHandler implements CommonErrorHandler {
 
 	final CommonErrorHandler ordinary;
 
 	ForwardingErrorHandler(CommonErrorHandler ordinary) {
 		this.ordinary = ordinary;
+	}
+
+	@Override
+	public boolean handleOne(Exception failure, ConsumerRecord<?, ?> record, Consumer<?, ?> consumer,
+			MessageListenerContainer container) {
+		return this.ordinary.handleOne(failure, record, consumer, container);
+	}
+
+	@Override
+	public <K, V> ConsumerRecords<K, V> handleBatchAndReturnRemaining(Exception failure, ConsumerRecords<?, ?> batch,
+			Consumer<?, ?> consumer, MessageListenerContainer container, Runnable listener) {
+		return this.ordinary.handleBatchAndReturnRemaining(failure, batch, consumer, container, listener);
 	}
 
 	@Override
@@ -58,6 +74,16 @@ abstract class ForwardingErrorHandler implements CommonErrorHandler {
 	@Override
 	public void clearThreadState() {
 		this.ordinary.clearThreadState();
+	}
+
+	/** Overrides a method of Spring Kafka 4.2, which is newer than the one we build with. */
+	public void clearThreadStateFor(Collection<TopicPartition> partitions) {
+		var unused = PrivateMember.KAFKA_CLEAR_PARTITIONS.get(this.ordinary, partitions);
+	}
+
+	@Override
+	public LogAccessor logger() {
+		return this.ordinary.logger();
 	}
 
 }
