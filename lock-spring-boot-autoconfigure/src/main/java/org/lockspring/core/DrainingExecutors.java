@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.RunnableScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -20,8 +21,7 @@ import org.springframework.beans.factory.config.SingletonBeanRegistry;
 /**
  * The executors that finish their tasks at the shutdown. Spring waits for them only when
  * it destroys the beans, and the connections to the stores are closed by then. They are
- * only watched: if they were shut down earlier, they would reject the tasks of other
- * beans.
+ * not shut down earlier, because they would then reject the tasks of other beans.
  */
 final class DrainingExecutors {
 
@@ -49,13 +49,15 @@ final class DrainingExecutors {
 			return Optional.empty();
 		}
 		long millis = (long) PrivateMember.EXECUTOR_PERIOD.get(bean).orElse(0L);
-		if (millis <= 0 && !hasQueued(pool, 0)) {
+		LongPredicate hasQueued = (pool instanceof ScheduledThreadPoolExecutor scheduler) ? drain(scheduler)
+				: (left) -> !pool.getQueue().isEmpty();
+		if (millis <= 0 && !hasQueued.test(0)) {
 			// Spring would not wait either, and the task may run until a bean is
 			// destroyed
 			return Optional.empty();
 		}
 		return Optional.of(new Draining((millis > 0) ? after(millis) : defaultEnd,
-				(left) -> hasQueued(pool, left) || pool.getActiveCount() > 0));
+				(left) -> hasQueued.test(left) || pool.getActiveCount() > 0));
 	}
 
 	/** Spring Boot uses such executors for virtual threads. */
@@ -70,16 +72,28 @@ final class DrainingExecutors {
 		return System.nanoTime() + Math.min(TimeUnit.MILLISECONDS.toNanos(millis), Duration.ofDays(365).toNanos());
 	}
 
-	/** Return whether a task is queued that the pool would run after its shutdown. */
-	private static boolean hasQueued(ThreadPoolExecutor pool, long left) {
-		if (!(pool instanceof ScheduledThreadPoolExecutor scheduler)) {
-			return !pool.getQueue().isEmpty();
-		}
-		long horizon = scheduler.getExecuteExistingDelayedTasksAfterShutdownPolicy() ? left : 0;
-		return scheduler.getQueue()
-			.stream()
-			.anyMatch((task) -> task instanceof RunnableScheduledFuture<?> due && !due.isPeriodic()
-					&& !due.isCancelled() && due.getDelay(TimeUnit.NANOSECONDS) <= horizon);
+	/**
+	 * Return a test for queued tasks that a scheduler would run after its shutdown. Like
+	 * that shutdown, the test cancels periodic tasks. It waits only for the delays that
+	 * have already begun, because a trigger adds another one after each run.
+	 */
+	private static LongPredicate drain(ScheduledThreadPoolExecutor scheduler) {
+		Set<Runnable> delayed = scheduler.getExecuteExistingDelayedTasksAfterShutdownPolicy()
+				? Set.copyOf(scheduler.getQueue()) : Set.of();
+		return (left) -> {
+			boolean queued = false;
+			for (Runnable task : scheduler.getQueue()) {
+				if (task instanceof RunnableScheduledFuture<?> next && !next.isCancelled()) {
+					if (!next.isPeriodic()) {
+						queued |= next.getDelay(TimeUnit.NANOSECONDS) <= (delayed.contains(task) ? left : 0);
+					}
+					else if (!scheduler.getContinueExistingPeriodicTasksAfterShutdownPolicy()) {
+						next.cancel(false);
+					}
+				}
+			}
+			return queued;
+		};
 	}
 
 	/**

@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -25,14 +27,19 @@ import org.lockspring.testing.UsesServer;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.task.TaskExecutionAutoConfiguration;
+import org.springframework.boot.autoconfigure.task.TaskSchedulingAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskExecutor;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.scheduling.support.CronTrigger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -105,6 +112,57 @@ class QueuedCallsTests {
 		});
 	}
 
+	@ParameterizedTest
+	@ValueSource(classes = { CronJob.class, FixedRateJob.class, FixedDelayJob.class })
+	void scheduledMethodIsCancelledButItsRunningCallKeepsTheLocks(Class<? extends ScheduledJob> type) {
+		this.runner.withConfiguration(AutoConfigurations.of(TaskSchedulingAutoConfiguration.class))
+			.withPropertyValues("spring.task.scheduling.shutdown.await-termination=true",
+					"spring.task.scheduling.shutdown.await-termination-period=10m")
+			.withBean(type)
+			.run((context) -> {
+				ScheduledJob job = context.getBean(type);
+				CompletableFuture<Boolean> running = new CompletableFuture<>();
+				Supplier<Boolean> call = lockedCall(context);
+				AtomicInteger starts = new AtomicInteger();
+				job.work = () -> {
+					starts.incrementAndGet();
+					this.gate.join();
+					running.complete(call.get());
+				};
+				await().until(() -> starts.get() == 1);
+				assertAllRun(context, List.of(running));
+				assertThat(starts).hasValue(1);
+			});
+	}
+
+	@Test
+	void tasksThatRepeatWithoutAnAnnotationDoNotDelayTheShutdown() {
+		ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+		scheduler.setWaitForTasksToCompleteOnShutdown(true);
+		scheduler.setAwaitTerminationMillis(PATIENCE.toMillis());
+		this.runner.withBean(ThreadPoolTaskScheduler.class, () -> scheduler).run((context) -> {
+			Supplier<Boolean> call = lockedCall(context);
+			CompletableFuture<Boolean> tick = new CompletableFuture<>();
+			scheduler.execute(this.gate::join);
+			scheduler.schedule(() -> tick.complete(call.get()), new CronTrigger("* * * * * *"));
+			scheduler.scheduleAtFixedRate(() -> LockSupport.parkNanos(1_000_000), Duration.ofNanos(1000));
+			assertAllRun(context, List.of(tick));
+		});
+	}
+
+	@Test
+	void loopThatEndsWhenTheContextClosesDoesNotDelayTheShutdown() {
+		this.runner.withPropertyValues(AWAIT, PERIOD + "10m").run((context) -> {
+			CompletableFuture<Boolean> closing = new CompletableFuture<>();
+			context.addApplicationListener((event) -> {
+				if (event instanceof ContextClosedEvent) {
+					closing.complete(true);
+				}
+			});
+			assertAllRun(context, List.of(context.getBean(ThreadPoolTaskExecutor.class).submit(closing::join)));
+		});
+	}
+
 	@Test
 	void executorStillAcceptsTasksWhileBeansAreDestroyed() {
 		CompletableFuture<Boolean> last = new CompletableFuture<>();
@@ -154,6 +212,41 @@ class QueuedCallsTests {
 		this.gate.complete(null);
 		await().atMost(Duration.ofSeconds(30)).until(() -> !closing.isAlive());
 		assertThat(calls).allSatisfy((call) -> assertThat(call).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(true));
+	}
+
+	@EnableScheduling
+	abstract static class ScheduledJob {
+
+		volatile Runnable work = () -> {
+		};
+
+	}
+
+	static class CronJob extends ScheduledJob {
+
+		@Scheduled(cron = "* * * * * *")
+		void run() {
+			this.work.run();
+		}
+
+	}
+
+	static class FixedRateJob extends ScheduledJob {
+
+		@Scheduled(fixedRate = 1)
+		void run() {
+			this.work.run();
+		}
+
+	}
+
+	static class FixedDelayJob extends ScheduledJob {
+
+		@Scheduled(fixedDelay = 1)
+		void run() {
+			this.work.run();
+		}
+
 	}
 
 	@EnableAsync
