@@ -1,12 +1,16 @@
 package org.lockspring.composition;
 
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
 
 import javax.sql.DataSource;
 
+import com.p6spy.engine.event.JdbcEventListener;
+import com.p6spy.engine.spy.P6DataSource;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import net.ttddyy.dsproxy.support.ProxyDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,14 +21,18 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.core.internal.hook.SubmissionRequests;
+import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.SqlServers;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -174,6 +182,37 @@ class ReplicaReadTests {
 		});
 	}
 
+	/** Such a template begins a transaction in Redis unless Spring's is read-only. */
+	@ParameterizedTest
+	@ValueSource(strings = { "p6spy", "datasource-proxy", "spring" })
+	@Tag("slow")
+	@UsesServer({ "h2", "redis" })
+	void transactionalRedisTemplateStillRespondsBehindAWrapper(String wrapper) {
+		application(wrap(wrapper, this.primary))
+			.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
+			.withPropertyValues("spring.data.redis.port=" + RedisServer.shared().port())
+			.run((context) -> {
+				StringRedisTemplate redis = context.getBean(StringRedisTemplate.class);
+				redis.setEnableTransactionSupport(true);
+				Wallets wallets = context.getBean(Wallets.class);
+				String views = "views:" + UUID.randomUUID();
+				locked(context, REQUEST,
+						() -> assertThat(wallets.<Long>reading(() -> redis.opsForValue().increment(views))).isOne());
+			});
+	}
+
+	@ParameterizedTest
+	@ValueSource(booleans = { false, true })
+	void readIsMovedBehindAWrapper(boolean router) {
+		application(router ? new LazyConnectionDataSourceProxy(wrap("p6spy", byReadOnlyFlag()))
+				: lazy(wrap("p6spy", this.primary)))
+			.run((context) -> {
+				Wallets wallets = context.getBean(Wallets.class);
+				wallets.add(1);
+				locked(context, REQUEST, () -> assertThat(wallets.reading(wallets::balance)).isEqualTo(101));
+			});
+	}
+
 	@Test
 	void locksThatProtectNoDataLeaveTheirReadsOnTheReplica() {
 		application(new LazyConnectionDataSourceProxy(byReadOnlyFlag())).run((context) -> {
@@ -223,6 +262,20 @@ class ReplicaReadTests {
 		if (wallets.reading(wallets::balance) == 100) {
 			wallets.inTransaction(() -> wallets.add(-10));
 		}
+	}
+
+	private static DataSource wrap(String wrapper, DataSource target) {
+		return switch (wrapper) {
+			case "p6spy" -> {
+				P6DataSource spy = new P6DataSource(target);
+				// Its default listener writes a file
+				spy.setJdbcEventListenerFactory(() -> new JdbcEventListener() {
+				});
+				yield spy;
+			}
+			case "datasource-proxy" -> new ProxyDataSource(target);
+			default -> new DelegatingDataSource(target);
+		};
 	}
 
 	private DataSource lazy(DataSource target) {

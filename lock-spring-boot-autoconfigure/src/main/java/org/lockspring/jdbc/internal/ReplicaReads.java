@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
@@ -51,7 +52,14 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 	private final ReplicaServers servers;
 
-	public ReplicaReads(BeanFactory beanFactory, Reporter reporter) {
+	private final UnaryOperator<DataSource> unwrap;
+
+	/**
+	 * Create the listener.
+	 * @param unwrap removes the wrappers that are known not to choose a database
+	 */
+	public ReplicaReads(BeanFactory beanFactory, Reporter reporter, UnaryOperator<DataSource> unwrap) {
+		this.unwrap = unwrap;
 		this.reporter = reporter;
 		this.servers = new ReplicaServers(Memo.of(() -> beanFactory.getBean(LockTables.class)));
 	}
@@ -127,7 +135,12 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 		ConnectionHolder holder = jdbc.getConnectionHolder();
 		return dataSourceOf(holder)
 			.filter((dataSource) -> status.isReadOnly() || Routing.isRouter(Routing.withoutProxies(dataSource)))
-			.flatMap((dataSource) -> currentLease().map((lease) -> new Reading(lease, status, holder, dataSource)));
+			.flatMap((dataSource) -> currentLease()
+				.map((lease) -> new Reading(lease, status, holder, dataSource, mayRoute(dataSource))));
+	}
+
+	private boolean mayRoute(DataSource dataSource) {
+		return Routing.isPossible(this.unwrap.apply(Routing.withoutProxies(dataSource)));
 	}
 
 	static Optional<DataSource> dataSourceOf(ConnectionHolder holder) {
@@ -153,7 +166,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 	/** A transaction under a lock that is read-only, or has a router. */
 	private record Reading(LockLease lease, DefaultTransactionStatus status, ConnectionHolder holder,
-			DataSource dataSource) {
+			DataSource dataSource, boolean mayRoute) {
 
 		/** A replica would have refused the claim of a token. */
 		boolean mayUseReplica() {
@@ -162,7 +175,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 
 		boolean staysOnReadOnlyDataSource() {
 			return this.status.isReadOnly() && hasReadOnlyDataSource()
-					&& (!this.status.isNewSynchronization() || Routing.isPossible(this.dataSource));
+					&& (!this.status.isNewSynchronization() || this.mayRoute);
 		}
 
 		private boolean hasReadOnlyDataSource() {
@@ -176,7 +189,7 @@ public final class ReplicaReads implements TransactionExecutionListener, AopInfr
 			if (!this.status.isNewSynchronization()) {
 				return;
 			}
-			if (Routing.isPossible(this.dataSource)) {
+			if (this.mayRoute) {
 				// A router may not know its tenant yet, so it is too early to connect.
 				// Spring resets the flag with the transaction
 				TransactionSynchronizationManager.setCurrentTransactionReadOnly(false);

@@ -19,7 +19,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
  * those of datasource-proxy, which datasource-micrometer uses. Any other may do so, and
  * so may a subclass. No method connects.
  */
-final class PoolWrappers {
+public final class PoolWrappers {
 
 	/** Spring Boot's starter for p6spy puts this around its chain of wrappers. */
 	private static final String DECORATED = "com.github.gavlyukovskiy.boot.jdbc.decorator.DecoratedDataSource";
@@ -28,7 +28,7 @@ final class PoolWrappers {
 	}
 
 	/** Return the first data source that is none of these wrappers. */
-	static DataSource beneath(DataSource dataSource) {
+	public static DataSource beneath(DataSource dataSource) {
 		return (target(dataSource) instanceof DataSource inner) ? beneath(inner) : dataSource;
 	}
 
