@@ -26,7 +26,6 @@ import org.lockspring.transaction.internal.WatchedCommits;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
-import reactor.util.context.ContextView;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.core.InfrastructureProxy;
@@ -48,7 +47,8 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
  * </ol>
  * Read-only transactions are not fenced. A transaction inside another one
  * ({@code REQUIRES_NEW}) relies on the claim of the outer one, which it would otherwise
- * wait for. A lock that is acquired inside a transaction claims in it.
+ * wait for. A lock that is acquired inside a transaction claims in it. Under such a lock
+ * in EFFICIENCY, a query fails if it would read an older snapshot.
  *
  * @since 0.1.0
  */
@@ -107,7 +107,7 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 					!FencedTransaction.all(current).isEmpty());
 			Mono<Void> begin = super.doBegin(current, transaction, definition);
 			return watch(definition.isReadOnly(), WatchedCommits::begin)
-				.then(plan.isSole() ? begin.contextWrite(Watching.SOLE) : begin)
+				.then(begin.contextWrite(Context.of(Watching.class, definition.getIsolationLevel())))
 				.then(Mono.defer(() -> fence(current, transaction, definition, leases, plan)))
 				// The caller learns the same as from a claim before the transaction
 				.onErrorMap(Exception.class,
@@ -212,18 +212,18 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 			.map(FencedTransaction::claims);
 	}
 
-	/** Spring binds the connections of this factory to its target. */
+	/**
+	 * Spring binds the connections of this factory to its target. The context has the
+	 * isolation level of the transaction, with this class as its key.
+	 */
 	private record Watching(ConnectionFactory target,
 			R2dbcClaims claims) implements ConnectionFactory, InfrastructureProxy {
-
-		/** Marks the transaction that is the entire critical section of a lease. */
-		private static final ContextView SOLE = Context.of(Watching.class, true);
 
 		@Override
 		public Mono<Connection> create() {
 			Mono<Connection> created = Mono.from(this.target.create());
-			return Mono.deferContextual((context) -> created
-				.map((connection) -> this.claims.watch(connection, context.hasKey(Watching.class))));
+			return Mono.deferContextual((context) -> created.map((connection) -> this.claims.watch(connection,
+					context.<Integer>getOrEmpty(Watching.class).orElse(TransactionDefinition.ISOLATION_DEFAULT))));
 		}
 
 		@Override

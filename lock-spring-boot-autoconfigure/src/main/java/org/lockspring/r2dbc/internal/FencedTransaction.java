@@ -2,6 +2,7 @@ package org.lockspring.r2dbc.internal;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -85,6 +86,10 @@ public final class FencedTransaction {
 
 	public TransactionClaims claims() {
 		return this.claims;
+	}
+
+	Optional<WatchedSnapshot> snapshot() {
+		return WatchedConnection.snapshot(this.connection.get());
 	}
 
 	TransactionEnd end() {

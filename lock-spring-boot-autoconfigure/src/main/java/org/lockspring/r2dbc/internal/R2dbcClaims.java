@@ -155,8 +155,8 @@ public final class R2dbcClaims {
 		return new FenceRow(session(connection), claim, this.claimTimeout);
 	}
 
-	public Connection watch(Connection connection, boolean sole) {
-		return this.databases.watch(connection, sole);
+	public Connection watch(Connection connection, int isolation) {
+		return this.databases.watch(connection, isolation);
 	}
 
 	/** Stop waiting for some claims after the time that they have together. */

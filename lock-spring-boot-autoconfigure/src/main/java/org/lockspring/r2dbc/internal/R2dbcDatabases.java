@@ -12,6 +12,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
+import io.r2dbc.spi.IsolationLevel;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.internal.Memo;
 import org.lockspring.internal.Timeouts;
@@ -20,13 +21,14 @@ import org.lockspring.sql.SqlDatabase;
 import org.lockspring.sql.SqlDialect;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
-import org.lockspring.sql.internal.BuiltInDialects;
+import org.lockspring.sql.internal.SqlSyntax;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 import org.springframework.r2dbc.core.binding.BindMarkersFactory;
 import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver;
 import org.springframework.r2dbc.core.binding.BindMarkersFactoryResolver.NoBindMarkersFactoryException;
+import org.springframework.transaction.TransactionDefinition;
 
 /**
  * Lends connections, and finds the dialect of each, since a routing factory has several
@@ -60,15 +62,23 @@ final class R2dbcDatabases {
 
 	/**
 	 * Return the connection for a new transaction, watched if its database needs that.
-	 * @param sole whether the transaction is the entire critical section of a lease
+	 * @param isolation the level that the transaction asks for, as Spring numbers them
 	 */
-	Connection watch(Connection connection, boolean sole) {
+	Connection watch(Connection connection, int isolation) {
 		SqlDialect dialect = syntax(connection).map((syntax) -> syntax.database().dialect()).orElse(null);
 		if (dialect != null && dialect.has(SqlTrait.SNAPSHOT_AT_FIRST_READ)) {
-			return WatchedConnection.around(connection);
+			return WatchedConnection.around(connection,
+					(dialect.supports("MySQL") || dialect.supports("MariaDB")) ? SqlSyntax.MYSQL : SqlSyntax.OTHER);
 		}
-		return (sole && dialect != null && BuiltInDialects.isPostgreSql(dialect))
-				? WatchedConnection.inPlaceOfPooled(connection) : connection;
+		if (dialect == null || !dialect.supports("PostgreSQL")) {
+			return connection;
+		}
+		// Without a pool, the application may cast a connection to the driver's interface
+		boolean repeatable = (isolation == TransactionDefinition.ISOLATION_DEFAULT)
+				? IsolationLevel.REPEATABLE_READ.equals(connection.getTransactionIsolationLevel())
+				: isolation == TransactionDefinition.ISOLATION_REPEATABLE_READ;
+		return WatchedConnection.inPlaceOfPooled(connection, SqlSyntax.POSTGRESQL)
+			.orElseGet(() -> repeatable ? WatchedConnection.around(connection, SqlSyntax.POSTGRESQL) : connection);
 	}
 
 	private Optional<Syntax> syntax(Connection connection) {

@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 
 import io.r2dbc.spi.R2dbcException;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
@@ -21,6 +22,7 @@ import org.lockspring.transaction.internal.TransactionReports;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.transaction.NoTransactionException;
@@ -118,8 +120,23 @@ public final class R2dbcLeaseParticipant implements ReactiveParticipant, AopInfr
 				open.forEach((transaction) -> claim(lease, transaction));
 			}
 			else {
-				open.forEach((transaction) -> transaction.claims().reliesOn(lease));
+				String name = this.chain.getCurrentTransactionName();
+				for (FencedTransaction transaction : open) {
+					transaction.claims().reliesOn(lease);
+					transaction.snapshot()
+						.ifPresent((snapshot) -> snapshot.enter(lease,
+								(newer, action) -> reportOldSnapshot(name, newer, action)));
+				}
 			}
+		}
+
+		private Mono<Void> reportOldSnapshot(@Nullable String transaction, LockLease lease, String action) {
+			Reporter reports = R2dbcLeaseParticipant.this.reporter;
+			Report report = TransactionReports.oldSnapshot(lease, action)
+				.named(TransactionReports.origin(lease), transaction);
+			// Logging must not block the event loop of the driver
+			return !reports.wants(report) ? Mono.empty()
+					: Mono.<Void>fromRunnable(() -> reports.report(report)).subscribeOn(Schedulers.boundedElastic());
 		}
 
 		private void claim(ManagedLease lease, FencedTransaction transaction) {

@@ -60,9 +60,8 @@ record R2dbcSession(Connection connection, SqlDatabase database, BindMarkersFact
 		return Flux.defer(() -> {
 			SqlDatabase.Bound bound = this.database.bind(sql, parameters);
 			BindMarkers next = this.markers.create();
-			Statement statement = WatchedConnection.unwatched(this.connection)
-				.createStatement(VALUE.matcher(bound.text())
-					.replaceAll((found) -> Matcher.quoteReplacement(next.next().getPlaceholder())));
+			Statement statement = WatchedConnection.createOwnStatement(this.connection, VALUE.matcher(bound.text())
+				.replaceAll((found) -> Matcher.quoteReplacement(next.next().getPlaceholder())));
 			for (int i = 0; i < bound.values().size(); i++) {
 				statement.bind(i, Objects.requireNonNull(bound.values().get(i)));
 			}

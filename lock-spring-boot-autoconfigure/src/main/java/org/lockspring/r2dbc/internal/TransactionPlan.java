@@ -65,7 +65,7 @@ public final class TransactionPlan {
 	}
 
 	/** Return whether the transaction is the entire critical section of a lease. */
-	public boolean isSole() {
+	private boolean isSole() {
 		return !this.sole.isEmpty();
 	}
 

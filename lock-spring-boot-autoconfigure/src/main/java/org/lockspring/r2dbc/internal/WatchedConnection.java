@@ -1,6 +1,7 @@
 package org.lockspring.r2dbc.internal;
 
 import java.time.Duration;
+import java.util.Optional;
 
 import io.r2dbc.spi.Batch;
 import io.r2dbc.spi.Connection;
@@ -11,7 +12,9 @@ import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
 import org.lockspring.sql.internal.PlainSql;
+import org.lockspring.sql.internal.SqlSyntax;
 import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
 
 /**
  * Notes what the application does with a transaction, which the database cannot tell:
@@ -19,6 +22,7 @@ import org.reactivestreams.Publisher;
  * <li>Whether it has used it. Checking a snapshot that does not exist would take one, and
  * the transaction would then overwrite what its inner transactions commit.</li>
  * <li>Whether it may have ended it, or undone a part of it.</li>
+ * <li>When it may have taken its snapshot.</li>
  * </ul>
  */
 final class WatchedConnection implements Connection, Wrapped<Connection> {
@@ -28,26 +32,34 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 	/** The connection that the application gets if it unwraps this one. */
 	private final Connection wrapped;
 
+	private final WatchedSnapshot snapshot;
+
 	private volatile boolean used;
 
 	private volatile boolean disturbed;
 
-	private WatchedConnection(Connection target, Connection wrapped) {
+	private WatchedConnection(Connection target, Connection wrapped, SqlSyntax syntax) {
 		this.target = target;
 		this.wrapped = wrapped;
+		this.snapshot = new WatchedSnapshot(target, syntax);
 	}
 
-	static Connection around(Connection connection) {
-		return new WatchedConnection(connection, connection);
+	static Connection around(Connection connection, SqlSyntax syntax) {
+		return new WatchedConnection(connection, connection, syntax);
 	}
 
 	/**
 	 * Watch a connection only if it is a wrapper itself, and unwrap as it does. The
 	 * application then reaches the driver's own interface, as for COPY, in the same way.
 	 */
-	static Connection inPlaceOfPooled(Connection connection) {
+	static Optional<Connection> inPlaceOfPooled(Connection connection, SqlSyntax syntax) {
 		return (connection instanceof Wrapped<?> pooled && pooled.unwrap() instanceof Connection wrapped)
-				? new WatchedConnection(connection, wrapped) : connection;
+				? Optional.of(new WatchedConnection(connection, wrapped, syntax)) : Optional.empty();
+	}
+
+	/** Return the snapshot of a connection's transaction; empty unless it is watched. */
+	static Optional<WatchedSnapshot> snapshot(Connection connection) {
+		return (connection instanceof WatchedConnection watched) ? Optional.of(watched.snapshot) : Optional.empty();
 	}
 
 	/** Return whether a connection is known to have had only plain queries and DML. */
@@ -60,14 +72,19 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 		return !(connection instanceof WatchedConnection watched) || watched.used;
 	}
 
-	/** Return the connection for statements of the library. */
-	static Connection unwatched(Connection connection) {
-		return (connection instanceof WatchedConnection watched) ? watched.target : connection;
+	/** Create a statement of the library, which neither uses nor disturbs a connection. */
+	static Statement createOwnStatement(Connection connection, String sql) {
+		if (connection instanceof WatchedConnection watched) {
+			watched.snapshot.noteOwn();
+			return watched.target.createStatement(sql);
+		}
+		return connection.createStatement(sql);
 	}
 
 	@Override
 	public Connection unwrap() {
 		this.used = true;
+		this.snapshot.take();
 		disturb();
 		return this.wrapped;
 	}
@@ -81,13 +98,15 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 	@Override
 	public Statement createStatement(String sql) {
 		this.used = true;
-		return (PlainSql.isPlain(sql) ? this.target : disturb()).createStatement(sql);
+		Statement statement = (PlainSql.isPlain(sql) ? this.target : disturb()).createStatement(sql);
+		Mono<Void> check = this.snapshot.note(sql);
+		return (check != null) ? new CheckedStatement(statement, check) : statement;
 	}
 
 	@Override
 	public Batch createBatch() {
 		this.used = true;
-		return disturb().createBatch();
+		return new WatchedBatch(disturb().createBatch(), this.snapshot);
 	}
 
 	@Override
@@ -97,6 +116,7 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 
 	@Override
 	public Publisher<Void> beginTransaction(TransactionDefinition definition) {
+		this.snapshot.choose(definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL));
 		return this.target.beginTransaction(definition);
 	}
 
