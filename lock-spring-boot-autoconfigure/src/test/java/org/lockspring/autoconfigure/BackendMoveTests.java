@@ -264,7 +264,13 @@ class BackendMoveTests {
 			started.join();
 			return call.callRealMethod();
 		}).given(connection).prepareStatement(anyString());
-		this.database = new SingleConnectionDataSource(connection, true);
+		DataSource single = new SingleConnectionDataSource(connection, true);
+		this.database = new DelegatingDataSource(this.database) {
+			@Override
+			public Connection getConnection() throws SQLException {
+				return single.getConnection();
+			}
+		};
 		// A start that waited would wait for ever, since the connection succeeds
 		assertTimeoutPreemptively(Duration.ofMinutes(2),
 				() -> this.withRedis

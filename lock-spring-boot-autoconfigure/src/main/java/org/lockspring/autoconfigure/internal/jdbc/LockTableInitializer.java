@@ -17,9 +17,11 @@ import org.lockspring.sql.LockTables;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.boot.jdbc.EmbeddedDatabaseConnection;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
+import org.springframework.boot.sql.init.DatabaseInitializationMode;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.init.ScriptStatementFailedException;
 import org.springframework.util.function.ThrowingSupplier;
 
@@ -45,14 +47,18 @@ public final class LockTableInitializer extends DataSourceScriptDatabaseInitiali
 
 	private static DatabaseInitializationSettings settings(DataSource dataSource, String table, TableSetup setup) {
 		DatabaseInitializationSettings settings = new DatabaseInitializationSettings();
-		settings.setMode(setup.settings().initialize());
-		boolean creates = switch (settings.getMode()) {
+		// Releases a connection as Spring does, which keeps that of a
+		// SingleConnectionDataSource open
+		DataSource inspected = new TransactionAwareDataSourceProxy(dataSource);
+		boolean creates = switch (setup.settings().initialize()) {
 			case ALWAYS -> true;
-			case EMBEDDED -> isEmbedded(dataSource);
+			case EMBEDDED -> isEmbedded(inspected);
 			case NEVER -> false;
 		};
+		// With EMBEDDED, Spring Boot would ask again, and close that connection
+		settings.setMode(creates ? DatabaseInitializationMode.ALWAYS : DatabaseInitializationMode.NEVER);
 		if (creates) {
-			settings.setSchemaLocations(locations(dataSource, table, setup.tables()));
+			settings.setSchemaLocations(locations(inspected, table, setup.tables()));
 		}
 		return settings;
 	}

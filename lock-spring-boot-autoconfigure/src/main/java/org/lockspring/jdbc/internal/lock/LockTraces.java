@@ -18,6 +18,8 @@ import org.lockspring.sql.SqlKey;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.internal.TableLookup;
 
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
 /**
  * The rows that released locks have left in a database. They show which backend an
  * application has used. A table that does not exist has no traces, and causes no error in
@@ -44,12 +46,15 @@ public final class LockTraces {
 	 * @param timeout how long one statement may take
 	 * @param question reads the traces, once there is a connection
 	 * @return its result; empty if the database depends on a tenant that the calling
-	 * thread does not have
+	 * thread does not have, or if its only connection belongs to the application
 	 * @throws RuntimeException if the database does not respond or has no dialect
 	 */
 	public static <T> Optional<T> read(DataSource dataSource, LockTables tables, Duration timeout,
 			Function<LockTraces, Optional<T>> question) {
-		return !Routing.hasRoute(dataSource) ? Optional.empty() : new AutoCommitDataSource(dataSource, timeout, tables)
+		if (!Routing.hasRoute(dataSource) || Routing.innermost(dataSource) instanceof SingleConnectionDataSource) {
+			return Optional.empty();
+		}
+		return new AutoCommitDataSource(dataSource, timeout, tables)
 			.call((session) -> question.apply(new LockTraces(session)));
 	}
 
