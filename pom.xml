@@ -53,6 +53,7 @@
 		<archunit.version>1.5.1</archunit.version>
 		<axe-core.version>4.11.0</axe-core.version>
 		<blockhound.version>1.0.16.RELEASE</blockhound.version>
+		<c3p0.version>0.11.2</c3p0.version>
 		<curator.version>5.9.0</curator.version>
 		<datasource-proxy.version>1.11.0</datasource-proxy.version>
 		<druid.version>1.2.28</druid.version>

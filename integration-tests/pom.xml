@@ -561,6 +561,12 @@
 					<scope>test</scope>
 				</dependency>
 				<dependency>
+					<groupId>com.mchange</groupId>
+					<artifactId>c3p0</artifactId>
+					<version>${c3p0.version}</version>
+					<scope>test</scope>
+				</dependency>
+				<dependency>
 					<groupId>net.ttddyy</groupId>
 					<artifactId>datasource-proxy</artifactId>
 					<version>${datasource-proxy.version}</version>

@@ -1,23 +1,31 @@
 package org.lockspring.versions;
 
+import javax.sql.DataSource;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.lockspring.annotation.DistributedLock;
 import org.lockspring.autoconfigure.LockActuatorAutoConfiguration;
 import org.lockspring.autoconfigure.LockAdapterAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
+import org.lockspring.jdbc.internal.FencedBean;
 
 import org.springframework.aot.generate.ClassNameGenerator;
 import org.springframework.aot.generate.DefaultGenerationContext;
 import org.springframework.aot.generate.GeneratedFiles.Kind;
 import org.springframework.aot.generate.InMemoryGeneratedFiles;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.TypeReference;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
 import org.springframework.javapoet.ClassName;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,6 +46,29 @@ class AheadOfTimeTests {
 		assertThat(files.getGeneratedFiles(Kind.SOURCE).keySet())
 			.anyMatch((file) -> file.contains("JdbcLockConfiguration"))
 			.anyMatch((file) -> file.contains("HealthConfiguration"));
+	}
+
+	@Test
+	void replacementOfAFinalDataSourceIsKnownAtBuildTime() {
+		RuntimeHints hints = new RuntimeHints();
+		try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
+			context.register(FinalDataSource.class, Job.class, Application.class);
+			context.refreshForAotProcessing(hints);
+		}
+		assertThat(hints.proxies().jdkProxyHints()).anyMatch((proxy) -> proxy.getProxiedInterfaces()
+			.containsAll(TypeReference.listOf(FencedBean.class, DataSource.class, InitializingBean.class)));
+	}
+
+	static final class FinalDataSource extends DelegatingDataSource {
+
+	}
+
+	static class Job {
+
+		@DistributedLock(key = "job")
+		public void run() {
+		}
+
 	}
 
 	@ImportAutoConfiguration({ DataSourceAutoConfiguration.class, LockAutoConfiguration.class,

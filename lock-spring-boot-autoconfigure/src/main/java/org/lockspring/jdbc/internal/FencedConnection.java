@@ -12,8 +12,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.internal.Snapshots;
 
-import org.springframework.jdbc.datasource.ConnectionProxy;
-
 /**
  * A connection of a {@link FencedDataSource}. It passes each call on, and tells its
  * {@link ObservedTransaction} about those that matter.
@@ -22,38 +20,36 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 
 	private final Connection target;
 
+	/** Belongs to the data source, and tells its connections from those of others. */
+	private final Supplier<ConnectionRules> rules;
+
 	private final ObservedTransaction transaction;
 
 	private final ConnectionHistory history;
 
-	private FencedConnection(Connection target, ObservedTransaction transaction, ConnectionHistory history) {
+	private FencedConnection(Connection target, Supplier<ConnectionRules> rules, ObservedTransaction transaction,
+			ConnectionHistory history) {
 		this.target = target;
+		this.rules = rules;
 		this.transaction = transaction;
 		this.history = history;
 	}
 
 	static Connection wrap(Connection target, Supplier<ConnectionRules> rules) {
-		return new FencedConnection(target, new ObservedTransaction(target, rules), new ConnectionHistory(target))
-			.asConnection();
+		return (Connection) DriverProxies.create(target, new FencedConnection(target, rules,
+				new ObservedTransaction(target, rules), new ConnectionHistory(target)));
 	}
 
 	/**
-	 * Spring closes the connection of a stream's statement, unless it equals the one
-	 * beneath all of Spring's proxies. So that one is a wrapper too.
+	 * Return the connection beneath the wrapper with these rules, which may lie in those
+	 * of routers; {@code null} if there is no such wrapper.
 	 */
-	private Connection asConnection() {
-		return (Connection) proxy((this.target instanceof ConnectionProxy) ? ConnectionProxy.class : Connection.class,
-				this);
-	}
-
-	private static Object proxy(Class<?> type, InvocationHandler handler) {
-		return Proxy.newProxyInstance(FencedConnection.class.getClassLoader(), new Class<?>[] { type }, handler);
-	}
-
-	/** Return the pool's own connection for a wrapped one; anything else unchanged. */
-	public static @Nullable Object targetOf(@Nullable Object argument) {
+	static @Nullable Connection targetOf(@Nullable Object argument, Supplier<ConnectionRules> rules) {
 		FencedConnection fenced = behind(argument);
-		return (fenced != null) ? fenced.target : argument;
+		if (fenced == null) {
+			return null;
+		}
+		return fenced.rules.equals(rules) ? fenced.target : targetOf(fenced.target, rules);
 	}
 
 	/** As {@link Connection#isReadOnly}, for which MySQL's driver asks the server. */
@@ -80,6 +76,10 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+		if (DriverProxies.isVendors(method)) {
+			loseSight();
+			return DriverCall.send(this.target, method, args);
+		}
 		if (mayEndTransaction(method.getName())) {
 			this.history.disturb();
 		}
@@ -100,12 +100,13 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 		};
 	}
 
+	@SuppressWarnings("ReferenceEquality") // a proxy may equal its target
 	private @Nullable Object pass(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		Object first = (args != null) ? args[0] : null;
 		return switch (method.getName()) {
 			case "createStatement", "prepareStatement", "prepareCall" -> {
 				Statement statement = (Statement) Objects.requireNonNull(DriverCall.send(this.target, method, args));
-				yield proxy(method.getReturnType(), new FencedStatement(statement, (Connection) proxy,
+				yield DriverProxies.create(statement, new FencedStatement(statement, (Connection) proxy,
 						(first instanceof String sql) ? sql : "", this.transaction, this.history));
 			}
 			case "commit" -> this.transaction.end(true, () -> DriverCall.send(this.target, method, args));
@@ -118,18 +119,23 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 				this.history.setReadOnly(Boolean.TRUE.equals(first));
 				yield DriverCall.send(this.target, method, args);
 			}
-			case "isWrapperFor" -> (own(first) != null) ? (Object) true : DriverCall.send(this.target, method, args);
+			case "isWrapperFor" ->
+				(own(first) != null || hides(proxy, first)) ? (Object) true : DriverCall.send(this.target, method, args);
 			case "unwrap" -> {
 				Object own = own(first);
-				if (own == null) {
-					loseSight();
+				if (own != null) {
+					yield own;
 				}
-				yield (own != null) ? own : DriverCall.send(this.target, method, args);
+				loseSight();
+				yield hides(proxy, first) ? this.target : DriverCall.send(this.target, method, args);
 			}
-			case "getTargetConnection" ->
-				new FencedConnection(((ConnectionProxy) this.target).getTargetConnection(), this.transaction,
-						this.history)
-					.asConnection();
+			case "getTargetConnection" -> {
+				// Spring closes the connection of a stream's statement, unless it equals
+				// the one beneath all of Spring's proxies. So that one is a wrapper too
+				Connection inner = (Connection) Objects.requireNonNull(DriverCall.send(this.target, method, args));
+				yield (inner == this.target) ? proxy : DriverProxies.create(inner,
+						new FencedConnection(inner, this.rules, this.transaction, this.history));
+			}
 			case "equals" -> {
 				FencedConnection other = behind(first);
 				yield other != null && this.transaction.equals(other.transaction);
@@ -137,6 +143,11 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 			case "hashCode" -> this.transaction.hashCode();
 			default -> DriverCall.send(this.target, method, args);
 		};
+	}
+
+	/** The connections of some pools cannot be unwrapped to their own class. */
+	private boolean hides(Object proxy, @Nullable Object type) {
+		return type instanceof Class<?> wanted && wanted.isInstance(this.target) && !wanted.isInstance(proxy);
 	}
 
 	private void loseSight() {

@@ -6,10 +6,12 @@ import java.util.function.Supplier;
 
 import javax.sql.DataSource;
 
+import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.RequestCommits;
 
 import org.springframework.core.InfrastructureProxy;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.SmartDataSource;
 
 /**
  * The one place that sees the application's statements. Each of its connections is a
@@ -22,6 +24,9 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 	private final Supplier<ConnectionRules> rules;
 
 	private final boolean requested;
+
+	/** The wrapper of a connection that the target hands out again and again. */
+	private volatile @Nullable Connection kept;
 
 	/**
 	 * Create a wrapper. Does not connect.
@@ -53,10 +58,31 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 		return wrap(super.getConnection(username, password));
 	}
 
+	/** {@code DataSourceBuilder.derivedFrom} instantiates the class that it finds here. */
+	@Override
+	public <T> T unwrap(Class<T> type) throws SQLException {
+		return (type == DataSource.class) ? type.cast(getWrappedObject()) : super.unwrap(type);
+	}
+
 	/** Return a connection of the target as the application gets it. */
+	@SuppressWarnings("ReferenceEquality") // only the same object has the same transaction
 	public Connection wrap(Connection connection) {
 		RequestCommits.borrowed();
-		return FencedConnection.wrap(connection, this.rules);
+		Connection known = this.kept;
+		if (known != null && targetOf(known) == connection) {
+			return known;
+		}
+		Connection wrapper = FencedConnection.wrap(connection, this.rules);
+		if (getWrappedObject() instanceof SmartDataSource smart && !smart.shouldClose(connection)) {
+			this.kept = wrapper;
+		}
+		return wrapper;
+	}
+
+	/** Return the target's own connection for a wrapped one; anything else unchanged. */
+	public @Nullable Object targetOf(@Nullable Object argument) {
+		Connection own = FencedConnection.targetOf(argument, this.rules);
+		return (own != null) ? own : argument;
 	}
 
 }

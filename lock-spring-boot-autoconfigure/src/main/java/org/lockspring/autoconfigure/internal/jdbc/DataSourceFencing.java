@@ -1,10 +1,14 @@
 package org.lockspring.autoconfigure.internal.jdbc;
 
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import javax.sql.DataSource;
 
+import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.lockspring.autoconfigure.internal.jdbc.ReplacedDataSourceFailureAnalyzer.Replacement;
 import org.lockspring.internal.Memo;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.ConnectionRules;
@@ -17,6 +21,7 @@ import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.aop.framework.AopConfigException;
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -33,18 +38,56 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 /** Puts a {@link FencedDataSource} behind each {@code DataSource} bean. */
 @ConditionalOnClass(JdbcTemplate.class)
 @EnableConfigurationProperties(DataSourceFencing.Settings.class)
-public record DataSourceFencing(ConfigurableListableBeanFactory beanFactory,
-		Environment environment) implements SmartInstantiationAwareBeanPostProcessor, AopInfrastructureBean {
+public final class DataSourceFencing implements SmartInstantiationAwareBeanPostProcessor, AopInfrastructureBean {
+
+	private static final Log logger = LogFactory.getLog(DataSourceFencing.class);
+
+	private final ConfigurableListableBeanFactory beanFactory;
+
+	private final Environment environment;
+
+	/** The beans whose proxy a circular reference has needed before they were complete. */
+	private final Set<String> early = ConcurrentHashMap.newKeySet();
+
+	public DataSourceFencing(ConfigurableListableBeanFactory beanFactory, Environment environment) {
+		this.beanFactory = beanFactory;
+		this.environment = environment;
+	}
 
 	@Override
 	public Class<?> determineBeanType(Class<?> type, String beanName) {
-		return (DataSource.class.isAssignableFrom(type) && !type.isInterface() && FencedBeans.canProxy(type)
-				&& !TransactionAwareDataSourceProxy.class.isAssignableFrom(type) && isEnabled())
-						? FencedBeans.type(type, this.beanFactory.getBeanClassLoader()) : type;
+		if (!DataSource.class.isAssignableFrom(type) || type.isInterface()
+				|| TransactionAwareDataSourceProxy.class.isAssignableFrom(type) || !isEnabled()) {
+			return type;
+		}
+		boolean subclass = FencedBeans.canSubclass(type);
+		return (subclass || mayReplace()) ? FencedBeans.type(type, subclass, this.beanFactory.getBeanClassLoader())
+				: type;
+	}
+
+	@Override
+	public boolean postProcessAfterInstantiation(Object bean, String beanName) {
+		this.early.remove(beanName); // from an earlier attempt that failed
+		return true;
+	}
+
+	@Override
+	public Object getEarlyBeanReference(Object bean, String beanName) {
+		// That proxy stays the bean, and may not have its target yet
+		Object reference = (bean instanceof TransactionAwareDataSourceProxy) ? bean : fence(bean, beanName);
+		if (isFenced(reference)) {
+			this.early.add(beanName);
+		}
+		return reference;
 	}
 
 	@Override
 	public Object postProcessAfterInitialization(Object bean, String beanName) {
+		// The bean factory itself exposes the early reference
+		return this.early.remove(beanName) ? bean : fence(bean, beanName);
+	}
+
+	private Object fence(Object bean, String beanName) {
 		// The target of a scoped proxy is a bean too, which a refresh replaces
 		if (!(bean instanceof DataSource dataSource) || bean instanceof ScopedObject || !isEnabled()) {
 			return bean;
@@ -59,22 +102,50 @@ public record DataSourceFencing(ConfigurableListableBeanFactory beanFactory,
 				ScopedProxyUtils.isScopedTarget(beanName) ? ScopedProxyUtils.getOriginalBeanName(beanName) : beanName);
 	}
 
+	private static boolean isFenced(Object bean) {
+		return bean instanceof FencedBean || bean instanceof FencedDataSource;
+	}
+
 	private DataSource wrap(DataSource target, String beanName) {
-		if (target instanceof FencedBean || target instanceof FencedDataSource) {
+		if (isFenced(target)) {
 			return target;
 		}
-		boolean requested = property().isPresent();
-		FencedDataSource fenced = new FencedDataSource(target, requested, Memo.of(() -> rules(target, beanName)));
+		FencedDataSource fenced = new FencedDataSource(target, property().isPresent(),
+				Memo.of(() -> rules(target, beanName)));
 		try {
-			if (FencedBeans.canProxy(target.getClass())) {
-				return (DataSource) FencedBeans.create(fenced, this.beanFactory.getBeanClassLoader());
+			if (FencedBeans.canSubclass(target.getClass())) {
+				return FencedBeans.create(fenced, true, this.beanFactory.getBeanClassLoader());
 			}
 		}
 		catch (AopConfigException ex) {
-			LogFactory.getLog(DataSourceFencing.class).debug("The DataSource cannot have a subclass", ex);
+			logger.debug("The DataSource cannot have a subclass", ex);
 		}
-		// Only an application that asks for it gives up the class of its bean
-		return requested ? fenced : target;
+		return mayReplace() ? replace(fenced, beanName) : target;
+	}
+
+	/** An application without locks keeps the class of its bean. */
+	private boolean mayReplace() {
+		return property().isPresent() || LockUsers.existIn(this.beanFactory);
+	}
+
+	private DataSource replace(FencedDataSource fenced, String beanName) {
+		DataSource replacement = fenced;
+		try {
+			replacement = FencedBeans.create(fenced, false, this.beanFactory.getBeanClassLoader());
+		}
+		catch (IllegalArgumentException | Error ex) {
+			// They are private to different packages, or unknown to a native image
+			logger.debug("The DataSource cannot keep its interfaces", ex);
+		}
+		if (this.beanFactory.containsBeanDefinition(beanName)) {
+			Class<?> original = fenced.getWrappedObject().getClass();
+			this.beanFactory.getBeanDefinition(beanName)
+				.setAttribute(Replacement.ATTRIBUTE, new Replacement(beanName, original, replacement.getClass()));
+			// Otherwise, Spring would silently ignore an @EventListener of the class
+			this.beanFactory.getMergedBeanDefinition(beanName)
+				.setAttribute(AutoProxyUtils.ORIGINAL_TARGET_CLASS_ATTRIBUTE, original);
+		}
+		return replacement;
 	}
 
 	private ConnectionRules rules(DataSource target, String beanName) {
@@ -103,7 +174,8 @@ public record DataSourceFencing(ConfigurableListableBeanFactory beanFactory,
 	 *
 	 * @param autoCommit Whether to observe the connections of DataSource beans: to fence
 	 * auto-commit statements and commits by hand, and to refuse queries on old snapshots.
-	 * If set explicitly, a bean of a final class is replaced with a plain DataSource.
+	 * A bean of a final class keeps only its interfaces if a bean takes locks, or if this
+	 * is set explicitly.
 	 */
 	@ConfigurationProperties("lock.fencing.jdbc")
 	record Settings(@DefaultValue("true") boolean autoCommit) implements AopInfrastructureBean {

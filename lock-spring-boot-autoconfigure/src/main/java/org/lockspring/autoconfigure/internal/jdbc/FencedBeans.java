@@ -13,7 +13,6 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.FencedBean;
-import org.lockspring.jdbc.internal.FencedConnection;
 import org.lockspring.jdbc.internal.FencedDataSource;
 
 import org.springframework.aop.Pointcut;
@@ -25,17 +24,26 @@ import org.springframework.core.InfrastructureProxy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Creates the {@link FencedBean} proxies, which keep the class of their target. */
+/**
+ * Creates the {@link FencedBean} proxies: subclasses of their target, or replacements
+ * that have only its interfaces.
+ */
 final class FencedBeans {
 
 	/** One object, so that all proxies of a class share their generated class. */
 	private static final Pointcut GET_CONNECTION = new GetConnection();
 
+	/**
+	 * {@code DataSourceBuilder.derivedFrom} instantiates the class that it finds. Older
+	 * versions find it only with {@code unwrap}, which must then lead past the proxy.
+	 */
+	private static final boolean BUILDER_UNWRAPS_PROXIES = hasUnwrapRoot();
+
 	private FencedBeans() {
 	}
 
 	/** A final method would run on the proxy, and not on its target. */
-	static boolean canProxy(Class<?> type) {
+	static boolean canSubclass(Class<?> type) {
 		Class<?> user = ClassUtils.getUserClass(type);
 		return Proxy.isProxyClass(user)
 				|| (!Modifier.isFinal(user.getModifiers()) && Stream.of(user.getMethods())
@@ -45,38 +53,72 @@ final class FencedBeans {
 	}
 
 	/** Return the class of a proxy, which a native image needs at build time. */
-	static Class<?> type(Class<?> type, @Nullable ClassLoader loader) {
-		ProxyFactory factory = factory(MethodInvocation::proceed, MethodInvocation::proceed);
+	static Class<?> type(Class<?> type, boolean subclass, @Nullable ClassLoader loader) {
+		ProxyFactory factory = factory(type, subclass, loader, MethodInvocation::proceed, MethodInvocation::proceed);
 		factory.setTargetClass(type);
 		return factory.getProxyClass(loader);
 	}
 
-	static Object create(FencedDataSource fenced, @Nullable ClassLoader loader) {
+	static DataSource create(FencedDataSource fenced, boolean subclass, @Nullable ClassLoader loader) {
 		DataSource target = fenced.getWrappedObject();
-		ProxyFactory factory = factory(new Connecting(fenced), (call) -> {
-			if (call.getMethod().getDeclaringClass() == FencedBean.class) {
-				return call.getMethod().getName().equals("fencedDataSource") ? fenced
-						: (target instanceof InfrastructureProxy inner) ? inner.getWrappedObject() : target;
-			}
-			// A pool evicts only a connection of its own
-			Object[] arguments = call.getArguments();
-			Arrays.setAll(arguments, (i) -> FencedConnection.targetOf(arguments[i]));
-			return call.proceed();
-		});
+		ProxyFactory factory = factory(target.getClass(), subclass, loader, new Connecting(fenced),
+				(call) -> forward(call, fenced));
 		factory.setTarget(target);
-		if (Proxy.isProxyClass(target.getClass())) {
-			Stream.of(target.getClass().getInterfaces()).forEach(factory::addInterface);
-		}
-		return factory.getProxy(loader);
+		Object proxy = factory.getProxy(loader);
+		copyFields(target, proxy);
+		return (DataSource) proxy;
 	}
 
-	private static ProxyFactory factory(MethodInterceptor connecting, MethodInterceptor others) {
+	private static ProxyFactory factory(Class<?> type, boolean subclass, @Nullable ClassLoader loader,
+			MethodInterceptor connecting, MethodInterceptor others) {
 		ProxyFactory factory = new ProxyFactory();
 		factory.addInterface(FencedBean.class);
-		factory.setProxyTargetClass(true);
+		if (!subclass || Proxy.isProxyClass(type)) {
+			Stream.of(ClassUtils.getAllInterfacesForClass(type, loader))
+				.filter((each) -> !each.isSealed())
+				.forEach(factory::addInterface);
+		}
+		if (!subclass) {
+			// It may be inherited from an interface that a proxy cannot have
+			factory.addInterface(DataSource.class);
+		}
+		factory.setProxyTargetClass(subclass);
 		factory.addAdvisor(new DefaultPointcutAdvisor(GET_CONNECTION, connecting));
 		factory.addAdvice(others);
 		return factory;
+	}
+
+	@SuppressWarnings("ReferenceEquality") // a proxy may equal its target
+	private static @Nullable Object forward(MethodInvocation call, FencedDataSource fenced) throws Throwable {
+		DataSource target = fenced.getWrappedObject();
+		if (call.getMethod().getDeclaringClass() == FencedBean.class) {
+			return call.getMethod().getName().equals("fencedDataSource") ? fenced
+					: (target instanceof InfrastructureProxy inner) ? inner.getWrappedObject() : target;
+		}
+		// A pool knows only its own connections, for example to evict one
+		Object[] arguments = call.getArguments();
+		Arrays.setAll(arguments, (i) -> fenced.targetOf(arguments[i]));
+		Object result = call.proceed();
+		// Spring would return the proxy in place of its target
+		return (result == target && !BUILDER_UNWRAPS_PROXIES && call.getMethod().getName().equals("unwrap")
+				&& Arrays.asList(arguments).contains(DataSource.class)) ? fenced : result;
+	}
+
+	private static boolean hasUnwrapRoot() {
+		String type = "org.springframework.boot.jdbc.DataSourceUnwrapper";
+		ClassLoader loader = FencedBeans.class.getClassLoader();
+		return ClassUtils.isPresent(type, loader) && ReflectionUtils
+			.findMethod(ClassUtils.resolveClassName(type, loader), "unwrapRoot", DataSource.class) != null;
+	}
+
+	/**
+	 * Spring Boot's metrics read the field in which HikariCP keeps its pool, which starts
+	 * in the constructor or with the first connection.
+	 */
+	private static void copyFields(DataSource target, Object proxy) {
+		if (proxy.getClass().getSuperclass() == target.getClass()) {
+			ReflectionUtils.shallowCopyFieldState(target, proxy);
+		}
 	}
 
 	/** Druid also has such a method with a class of its own, which no wrapper can be. */
@@ -103,12 +145,7 @@ final class FencedBeans {
 		public @Nullable Object invoke(MethodInvocation call) throws Throwable {
 			Object connection = call.proceed();
 			if (!this.started) {
-				// Spring Boot's metrics read the field in which HikariCP keeps its pool
-				Object proxy = ((ProxyMethodInvocation) call).getProxy();
-				DataSource target = this.fenced.getWrappedObject();
-				if (proxy.getClass().getSuperclass() == target.getClass()) {
-					ReflectionUtils.shallowCopyFieldState(target, proxy);
-				}
+				copyFields(this.fenced.getWrappedObject(), ((ProxyMethodInvocation) call).getProxy());
 				this.started = true;
 			}
 			return (connection instanceof Connection opened) ? this.fenced.wrap(opened) : connection;
