@@ -28,9 +28,13 @@ import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Primary;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -62,6 +66,8 @@ class DataSourceWithoutLocksTests {
 	@Test
 	void beanCanBeInACircularReference() {
 		this.runner.withAllowCircularReferences(true)
+			// It makes Spring enter the circle at the DataSource
+			.withBean(Orders.class)
 			.withBean(Circular.class, () -> new Circular(this.url + ";DB_CLOSE_DELAY=-1"))
 			.withBean(Tenants.class)
 			.run((context) -> {
@@ -76,10 +82,12 @@ class DataSourceWithoutLocksTests {
 	void poolEvictsAConnectionOfItsRouter() {
 		this.runner.withBean("pool", HikariDataSource.class, this::startedPool).withUserConfiguration(Router.class).run((context) -> {
 			HikariDataSource pool = context.getBean(HikariDataSource.class);
-			try (Connection connection = context.getBean(Router.class).getConnection()) {
-				pool.evictConnection(connection);
+			TransactionTemplate scope = new TransactionTemplate(new JdbcTransactionManager(pool));
+			scope.setPropagationBehavior(TransactionDefinition.PROPAGATION_SUPPORTS);
+			scope.executeWithoutResult((status) -> {
+				pool.evictConnection(DataSourceUtils.getConnection(context.getBean(Router.class)));
 				await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
-			}
+			});
 		});
 	}
 
@@ -99,10 +107,8 @@ class DataSourceWithoutLocksTests {
 	@Test
 	void poolThatItsConstructorStartsHasItsMetricsBeforeTheFirstConnection() {
 		this.runner.withBean(DataSource.class, this::startedPool)
-			.withPropertyValues("lock.tables.initialize=never")
-			.run((context) -> assertThat(context.getBean(DataSourcePoolMetadataProvider.class)
-				.getDataSourcePoolMetadata(context.getBean(DataSource.class))
-				.getActive()).isZero());
+			.withBean(Gauge.class)
+			.run((context) -> assertThat(context.getBean(Gauge.class).active).isZero());
 	}
 
 	@ParameterizedTest
@@ -151,6 +157,19 @@ class DataSourceWithoutLocksTests {
 
 		Tenants tenants() {
 			return this.tenants;
+		}
+
+	}
+
+	record Orders(DataSource dataSource) {
+	}
+
+	static class Gauge {
+
+		private final Integer active;
+
+		Gauge(DataSourcePoolMetadataProvider provider, DataSource dataSource) {
+			this.active = provider.getDataSourcePoolMetadata(dataSource).getActive();
 		}
 
 	}
