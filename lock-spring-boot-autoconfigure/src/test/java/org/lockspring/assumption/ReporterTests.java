@@ -5,6 +5,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.Stream;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -120,6 +121,39 @@ class ReporterTests {
 
 		assertThat(reporter.reports()).hasSize(1001);
 		assertThat(output).contains("Orders#ship: it is unused");
+	}
+
+	@Test
+	@Tag("extended")
+	void templateThatIsNoBeanFailsAndSaysThatPropertiesNeedABean() {
+		this.failing.withPropertyValues("lock.on-mistake=warn", "lock.intended.lazy-result=*").run((context) -> {
+			try (LockTemplate locks = templateByHand()) {
+				assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> returnStream(locks))
+					.withMessageContainingAll("it returns a lazy Stream",
+							"add 'LockTemplate' to lock.intended.lazy-result", "only beans follow the properties");
+			}
+		});
+	}
+
+	@ParameterizedTest
+	@Tag("extended")
+	@ValueSource(strings = { "lock.intended.lazy-result=LockTemplate", "lock.on-mistake=warn" })
+	void templateThatIsDeclaredAsABeanFollowsTheProperties(String property) {
+		ApplicationContextRunner application = this.failing.withBean(LockTemplate.class, ReporterTests::templateByHand);
+
+		application.run((context) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> returnStream(context.getBean(LockTemplate.class)))
+			.withMessageEndingWith("add 'LockTemplate' to lock.intended.lazy-result"));
+		application.withPropertyValues(property)
+			.run((context) -> assertThat(returnStream(context.getBean(LockTemplate.class))).containsExactly("row"));
+	}
+
+	private static LockTemplate templateByHand() {
+		return new LockTemplate(new MemoryLockBackend(), new LockSettings("test"));
+	}
+
+	private static Stream<String> returnStream(LockTemplate locks) {
+		return locks.execute("report", (lease) -> Stream.of("row"));
 	}
 
 	private static void report(BeanFactory context, Risk risk, String subject) {

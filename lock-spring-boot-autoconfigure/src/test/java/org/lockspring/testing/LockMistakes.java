@@ -13,7 +13,7 @@ import org.springframework.beans.factory.BeanFactory;
 public record LockMistakes(Reporter reporter) {
 
 	public static LockMistakes warning() {
-		return new LockMistakes(new Reporter());
+		return new LockMistakes(new Reporter(false, (risk, name) -> false));
 	}
 
 	public static LockMistakes failing() {

@@ -84,8 +84,8 @@ public record Report(Risk risk, boolean error, String subject, String problem, S
 		return new InvalidLockDefinitionException(this.subject, this.problem, afterOccasion(fix));
 	}
 
-	String message() {
-		return statement() + ". " + afterOccasion(choices());
+	String message(String fix) {
+		return statement() + ". " + afterOccasion(fix);
 	}
 
 	private String afterOccasion(String text) {

@@ -25,9 +25,14 @@ public final class Reporter implements AopInfrastructureBean {
 	/** Calls must not fill the memory or the log, and one risk must not hide others. */
 	private static final int MAX_PER_RISK = 1000;
 
+	private static final String NEEDS_BEAN = ", and use a bean in place of the object that was created by hand, "
+			+ "such as a LockTemplate: only beans follow the properties";
+
 	private final boolean failing;
 
 	private final BiPredicate<Risk, String> intended;
+
+	private final boolean followsProperties;
 
 	private final Map<List<Object>, Report> found = new LinkedHashMap<>();
 
@@ -36,9 +41,9 @@ public final class Reporter implements AopInfrastructureBean {
 	/** This reporter, or that of the application which it has joined. */
 	private volatile Reporter target = this;
 
-	/** Create a reporter that only warns, unless it joins an application. */
+	/** Create a reporter with the default settings, until it joins an application. */
 	public Reporter() {
-		this(false, (risk, name) -> false);
+		this(true, (risk, name) -> false, false);
 	}
 
 	/**
@@ -47,8 +52,13 @@ public final class Reporter implements AopInfrastructureBean {
 	 * name}
 	 */
 	public Reporter(boolean failing, BiPredicate<Risk, String> intended) {
+		this(failing, intended, true);
+	}
+
+	private Reporter(boolean failing, BiPredicate<Risk, String> intended, boolean followsProperties) {
 		this.failing = failing;
 		this.intended = intended;
+		this.followsProperties = followsProperties;
 	}
 
 	/**
@@ -93,10 +103,10 @@ public final class Reporter implements AopInfrastructureBean {
 		}
 		boolean first = this.target.remember(identity, report);
 		if (fail) {
-			throw report.failure(report.choices());
+			throw report.failure(choices(report));
 		}
 		if (first) {
-			logger.warn(report.message()
+			logger.warn(report.message(choices(report))
 					+ ((report.error() && !isFailing()) ? ". (Without lock.on-mistake=warn, this is an error.)" : ""));
 		}
 	}
@@ -110,8 +120,12 @@ public final class Reporter implements AopInfrastructureBean {
 		List<Object> identity = List.of(report.risk(), which);
 		report(report, false, identity);
 		if (this.target.extend(identity, report)) {
-			logger.info(report.message());
+			logger.info(report.message(choices(report)));
 		}
+	}
+
+	private String choices(Report report) {
+		return report.choices() + (this.target.followsProperties ? "" : NEEDS_BEAN);
 	}
 
 	public boolean isFailing() {
