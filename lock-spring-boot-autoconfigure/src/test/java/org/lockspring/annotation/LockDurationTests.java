@@ -12,6 +12,7 @@ import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.core.LockSettings;
+import org.lockspring.testing.LockMistakes;
 
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -142,7 +143,7 @@ class LockDurationTests {
 		DefaultListableBeanFactory beanFactory = new DefaultListableBeanFactory();
 		beanFactory.addEmbeddedValueResolver(environment::resolveRequiredPlaceholders);
 		beanFactory.registerSingleton("settings", this.settings);
-		return Locks.methods(beanFactory)
+		return Locks.methods(beanFactory, LockMistakes.warning().reporter())
 			.prepare(annotation(ttl, waitTime, minHold), ReflectionUtils.findMethod(Job.class, "run", String.class),
 					Job.class);
 	}

@@ -40,9 +40,6 @@ class TaskTurnTests {
 	@ParameterizedTest
 	@CsvSource({ "0, 30", "45, 45" })
 	void taskFailsAfterTheLongerOfItsWaitTimeAndTheTtl(int waitTime, int limit) {
-		DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
-		beans.registerSingleton("reporter", LockMistakes.failing().reporter());
-		this.locks.setBeanFactory(beans);
 		LockRequest request = LockRequest.of("k").withWaitTime(Duration.ofSeconds(waitTime));
 
 		this.locks.executeWithoutResult("k", (submitter) -> {
@@ -73,6 +70,10 @@ class TaskTurnTests {
 
 	@Test
 	void taskFindsTheLockBusyIfMistakesDoNotFail() throws Exception {
+		DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
+		beans.registerSingleton("reporter", LockMistakes.warning().reporter());
+		this.locks.setBeanFactory(beans);
+
 		Optional<String> result = this.locks.execute("k", (submitter) -> {
 			Future<Optional<String>> task = submit(() -> this.locks.tryExecute("k", (lease) -> "ran"));
 			this.time.advance(Duration.ofSeconds(30));

@@ -17,6 +17,7 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.testing.LongTtl;
 import org.lockspring.transaction.internal.fence.DeferredRelease;
@@ -76,7 +77,7 @@ public final class Client implements AutoCloseable {
 			.of(new JdbcFencingGuard(this.pool, "memory", Duration.ofSeconds(20), JdbcFencingGuard.DEFAULT_RETENTION))
 				: List.of();
 		TransactionFence fence = new TransactionFence(() -> guards, options.claimOnAcquire, () -> false,
-				new Reporter());
+				new Reporter(true, (risk, name) -> risk == Risk.UNGUARDED_TRANSACTION && options.unguardedIsIntended));
 		DeferredRelease release = new DeferredRelease(new Reporter());
 		if (options.listener) {
 			this.manager.addListener(fence);
@@ -156,6 +157,8 @@ public final class Client implements AutoCloseable {
 
 		boolean guarded = true;
 
+		boolean unguardedIsIntended;
+
 		boolean listener = true;
 
 		boolean autoCommit = true;
@@ -172,6 +175,11 @@ public final class Client implements AutoCloseable {
 
 		Options guarded(boolean guarded) {
 			this.guarded = guarded;
+			return this;
+		}
+
+		Options unguardedIsIntended() {
+			this.unguardedIsIntended = true;
 			return this;
 		}
 

@@ -58,7 +58,9 @@ class LockedTransactionTemplateTests {
 
 	private final List<String> statements = new ArrayList<>();
 
-	private final Client client = Client.of(database(), new MemoryLockBackend());
+	/** One of its templates has the manager of another database. */
+	private final Client client = Client.of(database(), new MemoryLockBackend(),
+			new Client.Options().unguardedIsIntended());
 
 	private final ApplicationContextRunner transactionBackend = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,

@@ -127,7 +127,8 @@ abstract class TransactionFenceContract {
 	}
 
 	private boolean isFree() {
-		try (Client outsider = Client.of(this.database, this.store, new Options().guarded(false))) {
+		try (Client outsider = Client.of(this.database, this.store,
+				new Options().guarded(false).unguardedIsIntended())) {
 			return outsider.locks.tryExecute(Client.REQUEST, (lease) -> "free").isPresent();
 		}
 	}
@@ -537,7 +538,7 @@ abstract class TransactionFenceContract {
 
 	@Test
 	void fencedCommitDoesNotProtectALaterOneElsewhere() {
-		Client client = client();
+		Client client = client(new Options().unguardedIsIntended());
 		Client elsewhere = client(newDatabase(), new Options());
 		TransactionFence fence = client.manager.getTransactionExecutionListeners()
 			.stream()
@@ -558,7 +559,7 @@ abstract class TransactionFenceContract {
 
 	@Test
 	void transactionThatNoGuardWatchesCommitsWhileTheLeaseIsValid() {
-		Client client = client(new Options().guarded(false));
+		Client client = client(new Options().guarded(false).unguardedIsIntended());
 		client.locks.execute(Client.REQUEST, (lease) -> {
 			client.deposit(10);
 			return null;
