@@ -83,7 +83,6 @@ class WitnessTests {
 			assertThat(instance.balance(2)).isEqualTo(snapshot ? 0 : 1);
 		}
 
-		/** A row of docs/upgrading.md, and its remedy. */
 		@ParameterizedTest
 		@ValueSource(booleans = { false, true })
 		void taskWithTwoKeysAndAnAuditFailsOnlyWithASnapshot(boolean snapshot) {

@@ -45,7 +45,7 @@ final class Ledger implements AutoCloseable {
 	Ledger(Path library, List<String> properties) {
 		List<String> all = new ArrayList<>(properties);
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
-				"management.health.redis.enabled=false", "lock.on-mistake=warn"));
+				"management.health.redis.enabled=false"));
 		all.add("spring.main.sources=" + CONTROLLERS.stream().map(Class::getName).collect(Collectors.joining(",")));
 		// The ledger starts dozens of times, and the other programs test the linkage
 		this.jvm = TestJvm.startUnverified(Release.classPath(classes.get(), library), LedgerProgram.class,
@@ -97,16 +97,16 @@ final class Ledger implements AutoCloseable {
 
 	/** Post an order from a browser behind a proxy. */
 	String submit(String path, String order, Map<String, String> headers) {
+		return post(path, "{\"id\": \"%s\", \"lines\": [1, 2]}".formatted(order), headers);
+	}
+
+	String post(String path, String json, Map<String, String> headers) {
 		return this.client.get().post().uri(path).headers((sent) -> {
 			sent.set("Cookie", "JSESSIONID=1; theme=dark; _ga=" + UUID.randomUUID());
 			sent.set("X-Forwarded-For", "192.0.2.1");
 			sent.set("Accept-Language", "de");
 			headers.forEach(sent::set);
-		})
-			.contentType(MediaType.APPLICATION_JSON)
-			.body("{\"id\": \"%s\", \"lines\": [1, 2]}".formatted(order))
-			.retrieve()
-			.body(String.class);
+		}).contentType(MediaType.APPLICATION_JSON).body(json).retrieve().body(String.class);
 	}
 
 	/** Acquire a lock and return its token, which is 0 in EFFICIENCY. */

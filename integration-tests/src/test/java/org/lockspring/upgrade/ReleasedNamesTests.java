@@ -39,11 +39,6 @@ class ReleasedNamesTests {
 	void propertiesKeepTheirNamesAndDefaultsUnlessMarkedAsRemoved() throws IOException {
 		Map<String, String> released = defaults(Release.jar(), REMOVED.negate());
 		released.keySet().removeAll(defaults(Release.CURRENT, REMOVED).keySet());
-		// The changelog has the upgrade steps for these defaults
-		released
-			.putAll(Map.of("lock.on-mistake", "fail", "lock.redis.fence-retention", "1h", "lock.renewal.max-hold", ""));
-		released.put("lock.fencing.mongodb.enabled", "true");
-		released.put("lock.fencing.jdbc.auto-commit", "true");
 		assertThat(released).containsEntry("lock.ttl", "30s");
 		assertThat(defaults(Release.CURRENT, REMOVED.negate())).containsAllEntriesOf(released);
 	}

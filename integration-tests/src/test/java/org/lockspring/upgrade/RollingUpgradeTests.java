@@ -222,6 +222,10 @@ class RollingUpgradeTests {
 		}
 		assertThat(first.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "1")))
 			.isEqualTo("accepted");
+		assertThat(second.post("/submit/body", "{\"lines\": [1, 2], \"id\": \"%s\"}".formatted(order),
+				Map.of("Login", "gateway", "X-Member", "1")))
+			.as("the same JSON in another order")
+			.contains("LockNotAcquiredException");
 		assertThat(second.submit("/submit/body", order, Map.of("Login", "gateway", "X-Member", "2")))
 			.as("another user with the same principal")
 			.isEqualTo("accepted");

@@ -101,8 +101,7 @@ final class SmallApplication implements AutoCloseable {
 			.withPropertyValues("spring.application.name=" + this.name, "lock.ttl=10m",
 					"spring.data.redis.host=127.0.0.1", "spring.data.redis.port=" + redisPort,
 					"lock.correctness.backend=" + backend,
-					"lock.efficiency.backend=" + backend.replace("transaction", "jdbc"),
-					"lock.on-mistake=" + (this.program.has(Option.FAIL_ON_MISTAKE) ? "fail" : "warn"))
+					"lock.efficiency.backend=" + backend.replace("transaction", "jdbc"))
 			.withInitializer((context) -> register((GenericApplicationContext) context, job, cache, failing));
 		return (this.program.backend() != Backend.REDIS) ? runner
 				: runner.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class));

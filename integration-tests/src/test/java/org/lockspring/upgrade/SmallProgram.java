@@ -163,7 +163,6 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 
 		MIN_HOLD(""),
 
-		FAIL_ON_MISTAKE(""),
 
 		TRANSACTIONAL("@org.springframework.transaction.annotation.Transactional"),
 

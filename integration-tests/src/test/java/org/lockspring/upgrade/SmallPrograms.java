@@ -34,8 +34,7 @@ final class SmallPrograms {
 	private SmallProgram next() {
 		Set<Option> options = EnumSet.noneOf(Option.class);
 		Stream.of(Option.SKIP, Option.TRANSACTIONAL).filter((option) -> oneIn(2)).forEach(options::add);
-		Stream
-			.of(Option.MIN_HOLD, Option.FAIL_ON_MISTAKE, Option.PRE_AUTHORIZE, Option.POST_AUTHORIZE, Option.VALIDATED)
+		Stream.of(Option.MIN_HOLD, Option.PRE_AUTHORIZE, Option.POST_AUTHORIZE, Option.VALIDATED)
 			.filter((option) -> oneIn(4))
 			.forEach(options::add);
 		if (oneIn(3)) {
@@ -93,10 +92,6 @@ final class SmallPrograms {
 		if (program.isAsynchronous() && (program.isOnce() || program.isLockedByTransaction()
 				|| program.data() != Data.SQL || caches || program.has(Kind.SWALLOWING) || program.has(Kind.REPLACING)
 				|| program.has(Kind.REPEATING))) {
-			return false;
-		}
-		// Only the release rejects this, as locked-cache-hit
-		if (program.has(Option.CACHEABLE) && program.has(Option.FAIL_ON_MISTAKE)) {
 			return false;
 		}
 		if (program.entry() == Entry.MONO && program.has(Option.TRANSACTIONAL)) {
