@@ -49,12 +49,10 @@ enum Database {
 		return properties(database.getUrl(), database.getUsername(), database.getPassword());
 	}
 
-	/** The generated programs include mistakes, and their laws describe how they run. */
 	private static List<String> properties(String url, String user, String password) {
 		return List.of("spring.datasource.url=" + url, "spring.datasource.username=" + user,
 				"spring.datasource.password=" + password, "spring.datasource.hikari.minimum-idle=1",
-				"spring.application.name=laws-" + UUID.randomUUID(), LongTtl.PROPERTY, "lock.tables.initialize=always",
-				"lock.on-mistake=warn");
+				"spring.application.name=laws-" + UUID.randomUUID(), LongTtl.PROPERTY, "lock.tables.initialize=always");
 	}
 
 	/**

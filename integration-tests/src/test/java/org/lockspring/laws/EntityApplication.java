@@ -56,7 +56,9 @@ record EntityApplication(ConfigurableApplicationContext context) implements Auto
 			case REDIS -> List.of("lock.efficiency.backend=redis", "lock.correctness.backend=redis",
 					"spring.data.redis.port=" + RedisServer.shared().port());
 			case JDBC -> List.of("lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc");
-			case TRANSACTION -> List.of("lock.efficiency.backend=memory", "lock.correctness.backend=transaction");
+			// The programs share one key, but each locks it in only one mode
+			case TRANSACTION -> List.of("lock.efficiency.backend=memory", "lock.correctness.backend=transaction",
+					"lock.intended.key-in-two-stores=cart");
 		});
 		return new EntityApplication(new SpringApplicationBuilder(beans).web(WebApplicationType.NONE)
 			.properties("spring.jpa.hibernate.ddl-auto=create-only", "lock.wait-time=0s", "spring.main.banner-mode=off",

@@ -237,6 +237,10 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 
 	@Override
 	public Verdict check(Program<Step> program) {
+		return new Refusals(application(program.get(Backend.class)).context()).check(Set.of(), () -> judge(program));
+	}
+
+	private Verdict judge(Program<Step> program) {
 		EntityRun locked = run(program, Variant.LOCKED);
 		if (hasRival(program)) {
 			return checkSerial(program, locked, "", "law 2");

@@ -53,7 +53,8 @@ final class JournalInstance implements AutoCloseable {
 							: "lock.correctness.backend=" + backend.name().toLowerCase(Locale.ROOT))
 			.properties(properties.toArray(String[]::new))
 			// All programs of a backend share one key, whatever their mode
-			.properties("lock.on-mistake=fail", "lock.intended.key-in-two-stores=*", "lock.intended.shared-once-key=*");
+			.properties("lock.intended.key-in-two-stores=" + Journal.KEY,
+					"lock.intended.shared-once-key=JournalApplication.*#correctOnce");
 		if (jpa) {
 			application.sources(JournalApplication.Jpa.class);
 		}

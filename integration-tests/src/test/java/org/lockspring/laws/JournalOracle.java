@@ -53,15 +53,14 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 	}
 
 	/** Return whether an EFFICIENCY lock can begin after InnoDB has taken a snapshot. */
-	private boolean mayFollowSnapshot() {
-		return this.database.isInnoDb() && this.program.has(Level.DEFAULT, Level.REPEATABLE_READ)
-				&& this.program.has(Mode.EFFICIENCY)
-				&& (this.program.before().contains(Step.READ) || this.program.before().contains(Step.WRITE))
-				&& (!this.program.has(Outer.NOTHING) || this.program.has(Setup.NO_AUTO_COMMIT));
+	static boolean mayFollowSnapshot(Database database, Program<Step> program) {
+		return database.isInnoDb() && program.has(Level.DEFAULT, Level.REPEATABLE_READ) && program.has(Mode.EFFICIENCY)
+				&& (program.before().contains(Step.READ) || program.before().contains(Step.WRITE))
+				&& (!program.has(Outer.NOTHING) || program.has(Setup.NO_AUTO_COMMIT));
 	}
 
 	private boolean isRefusedForItsSnapshot() {
-		return mayFollowSnapshot() && isSerial(false)
+		return mayFollowSnapshot(this.database, this.program) && isSerial(false)
 				&& Stream.<Throwable>iterate(this.locked.failure, Objects::nonNull, Throwable::getCause)
 					.anyMatch((cause) -> cause instanceof InvalidLockDefinitionException
 							&& cause.getMessage().contains("lock.intended.old-snapshot"));
@@ -69,7 +68,7 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 
 	/** The persistence context answers without a query. */
 	private boolean onlyReadsOldEntity() {
-		return mayFollowSnapshot() && Journal.usesJpa(this.program) && this.program.under().contains(Step.READ)
+		return mayFollowSnapshot(this.database, this.program) && Journal.usesJpa(this.program) && this.program.under().contains(Step.READ)
 				&& !this.locked.earlierRivals.isEmpty() && isSerial(false);
 	}
 

@@ -7,17 +7,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import org.lockspring.internal.report.Risk;
 import org.lockspring.laws.Journal.Access;
 import org.lockspring.laws.Journal.Backend;
 import org.lockspring.laws.Journal.Level;
 import org.lockspring.laws.Journal.Setup;
 import org.lockspring.laws.Journal.Step;
+
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.StatementCallback;
 
@@ -75,6 +78,13 @@ final class JournalPrograms implements ProgramFamily<Step> {
 		JournalRival rival = rival(program.get(Backend.class), program.has(Setup.ALL_GUARDS));
 		JournalInstance instance = instance(program.get(Backend.class), program.get(Setup.class),
 				Journal.usesJpa(program));
+		Set<Risk> mistakes = JournalOracle.mayFollowSnapshot(this.database, program) ? Set.of(Risk.OLD_SNAPSHOT)
+				: Set.of();
+		return new Refusals(instance.context, rival.instance().context).check(mistakes,
+				() -> judge(program, instance, rival));
+	}
+
+	private Verdict judge(Program<Step> program, JournalInstance instance, JournalRival rival) {
 		JournalRun reference = new JournalRun(program, instance, rival, null).run();
 		try (JournalEntry entry = new JournalEntry(program, instance)) {
 			Verdict verdict = new JournalOracle(this.database, program, reference,

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 
 /**
  * Reactive programs that read and write one row under a lock, inside and around R2DBC
@@ -112,6 +113,10 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 				List.of(program.get(Backend.class), program.get(Pool.class)),
 				(absent) -> new ReactiveApplication(this.database, program.get(Backend.class),
 						program.has(Pool.ONE_CONNECTION) ? 1 : 10));
+		return new Refusals(application.context).check(Set.of(), () -> judge(program, application));
+	}
+
+	private Verdict judge(Program<Step> program, ReactiveApplication application) {
 		TABLES.forEach((table) -> this.database.jdbc().execute("DELETE FROM " + table));
 		ReactiveRun.Result result = new ReactiveRun(this.database, application, program, true).execute();
 		if (program.has(Older.NO_OLDER) && !program.has(Step.RIVAL, Step.OVERTAKE, Step.REVOKE, Step.ABORT)) {

@@ -7,9 +7,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
@@ -28,8 +28,6 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -38,7 +36,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 /** A receiver's check is independent of its own backend. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@ExtendWith(OutputCaptureExtension.class)
 abstract class ReceiverLawsContract {
 
 	private ReceiverPrograms programs;
@@ -70,20 +67,19 @@ abstract class ReceiverLawsContract {
 	}
 
 	@Test
-	void transactionBackendWorksWithoutTheTableAndChecksSendersOnceItExists(CapturedOutput output) {
+	void transactionBackendWorksWithoutTheTableAndChecksSendersOnceItExists() {
 		try (ReactiveDatabase database = new ReactiveDatabase(database())) {
 			database.jdbc().execute("ALTER TABLE lock_fence RENAME TO hidden");
 			ApplicationContext receiver = database.start(OwnTables.only("lock")::initialize, ReceiverPrograms.JDBC,
-					"lock.correctness.backend=transaction", "lock.on-mistake=warn");
+					"lock.correctness.backend=transaction");
 			Supplier<String> locked = () -> receiver.getBean(LockTemplate.class)
 				.execute(LockRequest.of("k").withMode(LockMode.CORRECTNESS), LockLease::key);
 			LongFunction<String> send = (token) -> receiver.getBean(TransactionTemplate.class)
 				.execute((status) -> receiver.getBean(SenderLocks.class)
 					.execute(ReceiverPrograms.header("k", new FencingToken(token)), "k", (lease) -> locked.get()));
 			assertThat(locked.get()).isEqualTo("k");
-			assertThat(output).doesNotContain("tokens of senders are not checked");
-			assertThat(send.apply(32)).isEqualTo("k");
-			assertThat(output).containsOnlyOnce("tokens of senders are not checked");
+			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> send.apply(32))
+				.withMessageContaining("lock.intended.unchecked-senders");
 
 			database.jdbc().execute("ALTER TABLE hidden RENAME TO lock_fence");
 			assertThat(locked.get()).isEqualTo("k");
