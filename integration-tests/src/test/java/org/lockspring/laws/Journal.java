@@ -229,7 +229,7 @@ final class Journal {
 	private static boolean isProtected(Program<Step> program) {
 		return Stream
 			.of(program.has(Backend.DISABLED, Start.BUSY, Start.SKIPPED),
-					program.has(Mode.EFFICIENCY) && !onlyFollowsRival(program),
+					program.has(Mode.EFFICIENCY) && !onlyFollowsRival(program) && !knowsOfLoss(program),
 					program.before().contains(Step.WRITE) || program.after().contains(Step.WRITE),
 					program.has(Backend.TRANSACTION) && program.has(Step.RIVAL_NEW), writesWithoutCommit(program))
 			.noneMatch(Boolean::booleanValue);
@@ -239,6 +239,15 @@ final class Journal {
 	private static boolean onlyFollowsRival(Program<Step> program) {
 		return program.has(Outer.OUTER) && !program.has(Backend.TRANSACTION, Entry.WITH, Step.LOSE, Step.REVOKE,
 				Step.RIVAL_NEW, Start.OVERTAKEN, Step.WRITE_SECOND);
+	}
+
+	/**
+	 * Return whether the holder learns of its loss at once, and its lease is one that is
+	 * checked before each commit.
+	 */
+	private static boolean knowsOfLoss(Program<Step> program) {
+		return program.under().contains(Step.REVOKE) && program.has(Outer.NOTHING, Outer.OUTER)
+				&& !program.has(Backend.TRANSACTION, Entry.REGISTRY, Entry.WITH, Step.LOSE, Start.OVERTAKEN);
 	}
 
 	/**

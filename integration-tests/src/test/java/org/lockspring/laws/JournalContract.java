@@ -96,6 +96,8 @@ abstract class JournalContract {
 			ALL_GUARDS: [ READ LOSE RIVAL WRITE ] | lost, nothing committed
 			ALL_GUARDS: [ LOSE RIVAL WRITE_SECOND ] | lost, nothing committed
 			: [ READ LOSE RIVAL STATEMENT ] | lost, nothing committed
+			EFFICIENCY: [ READ REVOKE RIVAL STATEMENT ] | lost, nothing committed
+			EFFICIENCY: [ STATEMENT REVOKE STATEMENT ] | outcome unknown
 			SYNCHRONIZATION: READ [ READ LOSE RIVAL STATEMENT ] | lost, nothing committed
 			JOOQ OVERTAKEN SYNCHRONIZATION: READ [ STATEMENT ] | lost, nothing committed
 			MYBATIS SYNCHRONIZATION: READ RIVAL [ STATEMENT ] READ | serial

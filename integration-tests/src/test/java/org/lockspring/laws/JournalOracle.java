@@ -52,9 +52,11 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		return (strict.violated() && readsOldH2Snapshot()) ? Verdict.holds("limit: H2 keeps an old snapshot") : strict;
 	}
 
-	/** Return whether an EFFICIENCY lock can begin after InnoDB has taken a snapshot. */
+	/** Return whether an EFFICIENCY lock can begin after a snapshot has been taken. */
 	static boolean mayFollowSnapshot(Database database, Program<Step> program) {
-		return database.isInnoDb() && program.has(Level.DEFAULT, Level.REPEATABLE_READ) && program.has(Mode.EFFICIENCY)
+		boolean repeatableRead = program.has(Level.REPEATABLE_READ)
+				|| (database.isInnoDb() && program.has(Level.DEFAULT));
+		return database != Database.H2 && repeatableRead && program.has(Mode.EFFICIENCY)
 				&& (program.before().contains(Step.READ) || program.before().contains(Step.WRITE))
 				&& (!program.has(Outer.NOTHING) || program.has(Setup.NO_AUTO_COMMIT));
 	}

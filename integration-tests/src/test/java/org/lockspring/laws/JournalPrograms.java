@@ -67,9 +67,10 @@ final class JournalPrograms implements ProgramFamily<Step> {
 		// change
 		boolean changesLevel = this.database == Database.POSTGRESQL && program.has(Access.OPEN_IN_VIEW)
 				&& program.has(Setup.NO_AUTO_COMMIT) && program.has(Step.READ) && !program.has(Level.DEFAULT);
-		// Other databases refuse a lost update themselves, but allow a stale read
-		boolean unchecked = !this.database.isInnoDb() && program.has(Journal.Mode.EFFICIENCY)
-				&& Journal.isContended(program);
+		// These refuse a lost update themselves, but allow a stale read
+		boolean readsStale = (this.database == Database.H2 && program.has(Level.REPEATABLE_READ))
+				|| (!this.database.isInnoDb() && program.has(Level.SERIALIZABLE));
+		boolean unchecked = readsStale && program.has(Journal.Mode.EFFICIENCY) && Journal.isContended(program);
 		return Journal.isValid(program) && !changesLevel && !unchecked;
 	}
 
