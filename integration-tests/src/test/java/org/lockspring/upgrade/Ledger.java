@@ -46,6 +46,8 @@ final class Ledger implements AutoCloseable {
 		List<String> all = new ArrayList<>(properties);
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
 				"management.health.redis.enabled=false"));
+		// Its periods count from 1970 in both libraries, which is what they must agree on
+		all.add("lock.intended.once-with-duration=OnceJobs#duration");
 		all.add("spring.main.sources=" + CONTROLLERS.stream().map(Class::getName).collect(Collectors.joining(",")));
 		// The ledger starts dozens of times, and the other programs test the linkage
 		this.jvm = TestJvm.startUnverified(Release.classPath(classes.get(), library), LedgerProgram.class,

@@ -114,6 +114,10 @@ class RollingUpgradeTests {
 		List<String> properties = new ArrayList<>(database.install(store));
 		properties.addAll(List.of("lock.correctness.backend=" + backend,
 				"lock.efficiency.backend=" + (fenced ? backend : "jdbc"), "lock.jdbc.timeout=30s"));
+		if (!fenced) {
+			// The same keys are held in one mode after the other
+			properties.add("lock.intended.key-in-two-stores=LockTemplate");
+		}
 		try (Ledger old = new Ledger(Release.jar(), properties)) {
 			long storedToken = old.transfer();
 			try (Ledger current = new Ledger(Release.CURRENT, properties)) {
