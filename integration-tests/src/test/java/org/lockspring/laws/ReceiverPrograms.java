@@ -110,7 +110,9 @@ final class ReceiverPrograms implements ProgramFamily<ReceiverPrograms.Step> {
 				context.registerBean(ConnectionFactory.class, () -> this.database.pool(2, true));
 			}
 		}, configurations, "spring.data.redis.port=" + RedisServer.shared().port(),
-				"lock.correctness.backend=" + backend.replace("default", ""));
+				"lock.correctness.backend=" + backend.replace("default", ""),
+				// The receivers share their tables with those of other backends
+				"lock.intended.backend-moved=lock.*.backend");
 	}
 
 	@Override
