@@ -1,6 +1,7 @@
 package org.lockspring.laws;
 
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -8,6 +9,7 @@ import java.util.stream.Stream;
 
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockLostException;
+import org.lockspring.LockNotAcquiredException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.SenderLockException;
 import org.lockspring.fencing.StaleFencingTokenException;
@@ -19,6 +21,7 @@ import org.lockspring.laws.Journal.Own;
 import org.lockspring.laws.Journal.Setup;
 import org.lockspring.laws.Journal.Step;
 import org.mybatis.spring.MyBatisSystemException;
+
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.transaction.TransactionSystemException;
@@ -235,6 +238,12 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 		}
 		if (isConflict(failure)) {
 			return Verdict.holds(this.locked.entered ? "conflict, nothing committed" : "refused: old snapshot");
+		}
+		if (failure instanceof LockNotAcquiredException && this.program.has(Mode.EFFICIENCY)
+				&& this.program.has(Outer.OUTER) && this.program.has(Step.REVOKE)
+				&& Collections.frequency(this.program.under(), Step.SAME_LOCK) > 1) {
+			// The transaction keeps the second lease, and could not commit anyway
+			return Verdict.holds("limit: a lock that was acquired again after its loss is busy");
 		}
 		boolean deposed = this.program.has(Entry.LEADER) && !this.locked.entered
 				&& this.program.has(Step.LOSE, Step.REVOKE);

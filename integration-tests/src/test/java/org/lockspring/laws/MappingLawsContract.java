@@ -51,7 +51,8 @@ abstract class MappingLawsContract {
 			DERIVED_ID: CHANGE [ FLUSH ]                               | transparent
 			INTERCEPTOR: [ READ CHANGE ]                               | transparent
 			LOAD_LISTENER: [ READ CHANGE ]                             | transparent
-			UNREADABLE OUTER: CHANGE [ READ ]                          | transparent
+			UNREADABLE OUTER: CHANGE [ READ ]                          | refused: unverified entity
+			UNREADABLE OUTER CORRECTNESS: CHANGE [ READ ]              | transparent
 			BACK_REFERENCE PERSISTED: [ READ ]                         | transparent
 			BACK_REFERENCE OUTER: CHANGE [ ]                           | transparent
 			CONVERTED_RECORD: CHANGE [ READ ]                          | transparent

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.laws.EntityApplication.Methods;
 import org.lockspring.laws.EntityPrograms.Backend;
@@ -95,6 +96,10 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 	@Override
 	public Verdict check(Program<Step> program) {
 		MappingRun locked = run(program, Variant.LOCKED);
+		if (mayUpdateUnverified(program) && locked.failure instanceof InvalidLockDefinitionException refusal
+				&& refusal.getMessage().contains("lock.intended.unverified-entity")) {
+			return Verdict.holds("refused: unverified entity");
+		}
 		if (!hasRival(program)) {
 			return compare(locked, run(program, Variant.UNLOCKED), "transparent", "law 1");
 		}
@@ -109,6 +114,14 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 			return Verdict.holds("refused");
 		}
 		return compare(locked, run(program, Variant.SERIAL), "serial", "law 2");
+	}
+
+	/** Return whether an EFFICIENCY lock cannot refresh an entity that is changed. */
+	private static boolean mayUpdateUnverified(Program<Step> program) {
+		return program.has(LockMode.EFFICIENCY) && program.has(Step.CHANGE)
+				&& (program.has(Kind.BLOB, Kind.UNREADABLE)
+						|| (program.has(Kind.CUSTOM_LOADER, Kind.INTERCEPTOR, Kind.LOAD_LISTENER)
+								&& program.has(Step.RIVAL_CHANGE)));
 	}
 
 	private static boolean isRefused(MappingRun run) {
