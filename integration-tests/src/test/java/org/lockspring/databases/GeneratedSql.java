@@ -19,14 +19,15 @@ final class GeneratedSql {
 	private static final String WRITE = "UPDATE account SET balance = balance + 1";
 
 	/** A tilde stands for a literal. */
-	private static final List<String> STANDARD = List.of(WRITE, WRITE + " WHERE ~ IS NOT NULL", "SELECT ~", "SELECT ~ , ~",
-			"SELECT ~ FROM account", "SELECT ~ FROM account FOR UPDATE", "SELECT pay( ) , ~", "SELECT total ( )",
-			"SELECT ~ , ( SELECT MAX( balance ) FROM account ) FROM other FOR UPDATE", "SELECT 1--1 , ~",
-			"SELECT ~ FROM account WHERE pay ( ) > 0", "UPDATE other SET a = ( SELECT MAX( balance ) FROM account )",
-			"UPDATE other SET a = total( )", "INSERT INTO other ( a ) SELECT balance FROM account WHERE id = 0",
+	private static final List<String> STANDARD = List.of(WRITE, WRITE + " WHERE ~ IS NOT NULL", "SELECT ~",
+			"SELECT ~ , ~", "SELECT ~ FROM account", "SELECT ~ FROM account FOR UPDATE", "SELECT pay( ) , ~",
+			"SELECT total ( )", "SELECT ~ , ( SELECT MAX( balance ) FROM account ) FROM other FOR UPDATE",
+			"SELECT 1--1 , ~", "SELECT ~ FROM account WHERE pay ( ) > 0",
+			"UPDATE other SET a = ( SELECT MAX( balance ) FROM account )", "UPDATE other SET a = total( )",
+			"INSERT INTO other ( a ) SELECT balance FROM account WHERE id = 0",
 			"WITH x AS ( SELECT ~ ) SELECT * FROM x", "( SELECT ~ FROM account )", "EXPLAIN " + WRITE,
-			"EXPLAIN ANALYZE " + WRITE, "EXPLAIN SELECT * FROM ( SELECT pay( ) ) x", "SAVEPOINT a", "COMMIT", "ROLLBACK",
-			"BEGIN", "START TRANSACTION", "END", "TRUNCATE TABLE other", "DROP TABLE IF EXISTS absent",
+			"EXPLAIN ANALYZE " + WRITE, "EXPLAIN SELECT * FROM ( SELECT pay( ) ) x", "SAVEPOINT a", "COMMIT",
+			"ROLLBACK", "BEGIN", "START TRANSACTION", "END", "TRUNCATE TABLE other", "DROP TABLE IF EXISTS absent",
 			"CREATE TEMPORARY TABLE IF NOT EXISTS scratch ( a INT )", "SELECT EXTRACT( YEAR FROM NOW( ) )", "");
 
 	private static final List<String> MYSQL = List.of("SET @a = ~", "SET @a = pay( )", "DO pay( )", "CALL settle( )",
@@ -34,7 +35,8 @@ final class GeneratedSql {
 			"/*!99999 SHOW */ " + WRITE, "/*M! " + WRITE + " */", "IF 1 THEN " + WRITE + " ; END IF",
 			"BEGIN NOT ATOMIC " + WRITE + " ; END", "ANALYZE " + WRITE, "ANALYZE TABLE other", "CHECK TABLE other",
 			"CHECKSUM TABLE other", "SET autocommit = 1", "SET @a = 1 , @@autocommit = ON", "SET autocommit = 0",
-			"LOCK TABLES other WRITE ; UNLOCK TABLES", "SHOW TABLES LIKE ~", "DESCRIBE account", "SHOW WARNINGS", "SHOW VARIABLES LIKE ~", "SELECT COUNT( * ) FROM information_schema.schemata", "FLUSH STATUS",
+			"LOCK TABLES other WRITE ; UNLOCK TABLES", "SHOW TABLES LIKE ~", "DESCRIBE account", "SHOW WARNINGS",
+			"SHOW VARIABLES LIKE ~", "SELECT COUNT( * ) FROM information_schema.schemata", "FLUSH STATUS",
 			"SET STATEMENT max_statement_time = 9 FOR " + WRITE, "PREPARE a FROM '" + WRITE + "' ; EXECUTE a",
 			"PREPARE a FROM 'SELECT 1' ; DROP PREPARE a", "DROP TEMPORARY TABLE IF EXISTS scratch",
 			"CREATE TEMPORARY TABLE IF NOT EXISTS copy AS SELECT pay( )",

@@ -84,8 +84,9 @@ class HibernateTenantTests extends DatabaseFixture {
 	private void assertOnlyANewJobWaitsForItsTick(Jobs jobs) {
 		String key = newKey();
 		assertDone(() -> inNorth(() -> jobs.fromNextTick(key, Methods.NOTHING)));
-		this.observer.update("INSERT INTO " + NORTH + ".lock_run VALUES (?, '2001-01-01T00:00:00Z', "
-				+ "'2002-01-01T00:00:00Z', 'COMMITTED', 'old', '2001-01-01T00:00:00Z', 0)",
+		this.observer.update(
+				"INSERT INTO " + NORTH + ".lock_run VALUES (?, '2001-01-01T00:00:00Z', "
+						+ "'2002-01-01T00:00:00Z', 'COMMITTED', 'old', '2001-01-01T00:00:00Z', 0)",
 				Instance.NAMESPACE + ":{next:" + key + "}");
 		AtomicInteger runs = new AtomicInteger();
 		inNorth(() -> jobs.fromNextTick(key, runs::incrementAndGet));

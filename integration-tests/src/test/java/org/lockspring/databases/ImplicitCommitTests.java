@@ -64,8 +64,8 @@ class ImplicitCommitTests {
 		void start() {
 			boolean postgres = this.engine == Engine.POSTGRESQL;
 			this.observer.execute("CREATE TABLE scratch (id INT)");
-			this.observer.execute("CREATE FUNCTION pay() RETURNS INT "
-					+ (postgres ? "LANGUAGE SQL AS '" + WRITE + " RETURNING 1'" : "BEGIN " + WRITE + "; RETURN 1; END"));
+			this.observer.execute("CREATE FUNCTION pay() RETURNS INT " + (postgres
+					? "LANGUAGE SQL AS '" + WRITE + " RETURNING 1'" : "BEGIN " + WRITE + "; RETURN 1; END"));
 			this.observer.execute("CREATE FUNCTION fee() RETURNS INT RETURN 7");
 			HikariDataSource pool = Instance.pool(this.database, 4);
 			pool.setJdbcUrl(pool.getJdbcUrl() + (postgres ? "" : "?allowMultiQueries=true"));
@@ -122,10 +122,11 @@ class ImplicitCommitTests {
 
 		void assertStaleHolderIsRefused(Runnable work) {
 			String key = newKey();
-			assertThatExceptionOfType(StaleFencingTokenException.class).isThrownBy(() -> this.instance.fenced(key, () -> {
-				overtake(this.instance, key);
-				work.run();
-			}));
+			assertThatExceptionOfType(StaleFencingTokenException.class)
+				.isThrownBy(() -> this.instance.fenced(key, () -> {
+					overtake(this.instance, key);
+					work.run();
+				}));
 			assertThat(this.instance.balance(1)).isEqualTo(10);
 		}
 
@@ -134,8 +135,8 @@ class ImplicitCommitTests {
 			String level = "TRANSACTION ISOLATION LEVEL "
 					+ ((this.engine == Engine.POSTGRESQL) ? "READ COMMITTED" : "REPEATABLE READ");
 			Runnable program = () -> withConnection((connection) -> {
-				on(connection)
-					.execute("SET SESSION " + ((this.engine == Engine.POSTGRESQL) ? "CHARACTERISTICS AS " : "") + level);
+				on(connection).execute(
+						"SET SESSION " + ((this.engine == Engine.POSTGRESQL) ? "CHARACTERISTICS AS " : "") + level);
 				on(connection).update(WRITE);
 			});
 			this.instance.fenced(newKey(), program);
@@ -148,17 +149,19 @@ class ImplicitCommitTests {
 		void staleHolderCanRunWhatCannotWrite() {
 			String key = newKey();
 			AtomicReference<Integer> fee = new AtomicReference<>();
-			assertThatExceptionOfType(LockOutcomeUnknownException.class).isThrownBy(() -> this.instance.fenced(key, () -> {
-				overtake(this.instance, key);
-				withConnection((connection) -> {
-					List.of("SELECT now(), count(*) FROM account", "EXPLAIN " + WRITE, "DROP TABLE IF EXISTS absent",
-							(this.engine == Engine.POSTGRESQL) ? "VACUUM account" : "ANALYZE TABLE account")
-						.forEach(on(connection)::execute);
-					connection.setReadOnly(true);
-					fee.set(on(connection).queryForObject("SELECT fee()", Integer.class));
-				});
-				ManagedLease.of(CurrentLock.lease()).lose(new IllegalStateException("expired"));
-			}));
+			assertThatExceptionOfType(LockOutcomeUnknownException.class)
+				.isThrownBy(() -> this.instance.fenced(key, () -> {
+					overtake(this.instance, key);
+					withConnection((connection) -> {
+						List.of("SELECT now(), count(*) FROM account", "EXPLAIN " + WRITE,
+								"DROP TABLE IF EXISTS absent",
+								(this.engine == Engine.POSTGRESQL) ? "VACUUM account" : "ANALYZE TABLE account")
+							.forEach(on(connection)::execute);
+						connection.setReadOnly(true);
+						fee.set(on(connection).queryForObject("SELECT fee()", Integer.class));
+					});
+					ManagedLease.of(CurrentLock.lease()).lose(new IllegalStateException("expired"));
+				}));
 			assertThat(fee).hasValue(7);
 		}
 

@@ -158,7 +158,8 @@ class OldSnapshotTests {
 			String key = newKey();
 			this.instance.inTransaction(() -> {
 				this.instance.add(2, 1);
-				this.instance.jdbc().batchUpdate("INSERT INTO account (id, balance) VALUES (6, 0)", "DELETE FROM account WHERE id = 6");
+				this.instance.jdbc()
+					.batchUpdate("INSERT INTO account (id, balance) VALUES (6, 0)", "DELETE FROM account WHERE id = 6");
 				this.instance.jdbc().queryForList("SELECT extract(year from now())");
 				commitOfLastHolder();
 				locked(LockRequest.of(key), () -> this.instance.increment(1));

@@ -128,8 +128,9 @@ class ReactiveSnapshotTests {
 
 		@Test
 		void claimOfAnOuterLockTakesNoSnapshot() {
-			assertThat(this.instance.methods.correct(List.of(newKey()), rival().then(locked(balance())))
-				.block(PATIENCE)).isOne();
+			assertThat(
+					this.instance.methods.correct(List.of(newKey()), rival().then(locked(balance()))).block(PATIENCE))
+				.isOne();
 		}
 
 		@Test
@@ -279,9 +280,10 @@ class ReactiveSnapshotTests {
 		}
 
 		Mono<Void> batch(String sql) {
-			return this.instance.client.inConnection((connection) -> Flux.from(connection.createBatch().add(sql).execute())
-				.concatMap(Result::getRowsUpdated)
-				.then());
+			return this.instance.client
+				.inConnection((connection) -> Flux.from(connection.createBatch().add(sql).execute())
+					.concatMap(Result::getRowsUpdated)
+					.then());
 		}
 
 	}

@@ -120,11 +120,11 @@ class UndoneClaimTests {
 			AtomicBoolean overtaken = new AtomicBoolean();
 			// The outcome is unknown after SQL that may have written and committed
 			Throwable refusal = catchThrowable(() -> this.instance.methods().now(key, () -> {
-					Connection connection = DataSourceUtils.getConnection(this.instance.jdbc().getDataSource());
-					assertThatNoException().isThrownBy(() -> ending.of(connection));
-					overtaken.set(claimAsANewerHolder(key));
-					this.instance.add(1, 10);
-				}));
+				Connection connection = DataSourceUtils.getConnection(this.instance.jdbc().getDataSource());
+				assertThatNoException().isThrownBy(() -> ending.of(connection));
+				overtaken.set(claimAsANewerHolder(key));
+				this.instance.add(1, 10);
+			}));
 			assertThat((refusal instanceof LockOutcomeUnknownException) ? refusal.getCause() : refusal)
 				.isInstanceOf(StaleFencingTokenException.class);
 			assertThat(overtaken).isTrue();

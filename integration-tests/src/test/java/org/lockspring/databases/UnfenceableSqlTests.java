@@ -183,8 +183,8 @@ class UnfenceableSqlTests {
 
 		@Override
 		DriverManagerDataSource createDatabase() {
-			return closeAtTheEnd(
-					MySqlServer.start("--log-bin=binlog", "--sync-binlog=0", "--gtid-mode=ON", "--enforce-gtid-consistency=ON"))
+			return closeAtTheEnd(MySqlServer.start("--log-bin=binlog", "--sync-binlog=0", "--gtid-mode=ON",
+					"--enforce-gtid-consistency=ON"))
 				.freshDatabase();
 		}
 

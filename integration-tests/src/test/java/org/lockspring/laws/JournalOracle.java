@@ -73,8 +73,8 @@ record JournalOracle(Database database, Program<Step> program, JournalRun refere
 
 	/** The persistence context answers without a query. */
 	private boolean onlyReadsOldEntity() {
-		return mayFollowSnapshot(this.database, this.program) && Journal.usesJpa(this.program) && this.program.under().contains(Step.READ)
-				&& !this.locked.earlierRivals.isEmpty() && isSerial(false);
+		return mayFollowSnapshot(this.database, this.program) && Journal.usesJpa(this.program)
+				&& this.program.under().contains(Step.READ) && !this.locked.earlierRivals.isEmpty() && isSerial(false);
 	}
 
 	/**

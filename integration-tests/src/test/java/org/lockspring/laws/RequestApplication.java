@@ -47,7 +47,8 @@ final class RequestApplication implements AutoCloseable {
 		TestPropertyValues.of(database.create())
 			.and("lock.correctness.backend=" + backend, "lock.efficiency.backend=memory", "lock.wait-time=0",
 					"lock.intended.shared-pool=jdbc",
-					// These methods are the same work, so that a program can choose any of them
+					// These methods are the same work, so that a program can choose any
+					// of them
 					"lock.intended.shared-once-key=RequestHandlers*#once*", "spring.jpa.hibernate.ddl-auto=create-only",
 					"spring.datasource.hikari.transaction-isolation=TRANSACTION_READ_COMMITTED")
 			.applyTo(this.context);

@@ -62,8 +62,7 @@ final class RouterProgram {
 			.withBean(Job.class);
 		(lazy ? runner.withUserConfiguration(Lazy.class) : runner).run((context) -> context.getBean(Job.class)
 			.run(() -> Stream.of("public", "north")
-				.filter((schema) -> !jdbc.queryForList("SELECT * FROM " + schema + ".lock_entry")
-					.isEmpty())
+				.filter((schema) -> !jdbc.queryForList("SELECT * FROM " + schema + ".lock_entry").isEmpty())
 				.forEach(schemas::append)));
 		return schemas.toString();
 	}

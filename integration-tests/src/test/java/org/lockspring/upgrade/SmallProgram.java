@@ -163,7 +163,6 @@ record SmallProgram(Entry entry, Backend backend, Lock lock, Data data, Holder h
 
 		MIN_HOLD(""),
 
-
 		TRANSACTIONAL("@org.springframework.transaction.annotation.Transactional"),
 
 		PRE_AUTHORIZE("@PreAuthorize(\"@script.allowsCall()\")"),

@@ -80,15 +80,17 @@ class DataSourceWithoutLocksTests {
 
 	@Test
 	void poolEvictsAConnectionOfItsRouter() {
-		this.runner.withBean("pool", HikariDataSource.class, this::startedPool).withUserConfiguration(Router.class).run((context) -> {
-			HikariDataSource pool = context.getBean(HikariDataSource.class);
-			TransactionTemplate scope = new TransactionTemplate(new JdbcTransactionManager(pool));
-			scope.setPropagationBehavior(TransactionDefinition.PROPAGATION_SUPPORTS);
-			scope.executeWithoutResult((status) -> {
-				pool.evictConnection(DataSourceUtils.getConnection(context.getBean(Router.class)));
-				await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
+		this.runner.withBean("pool", HikariDataSource.class, this::startedPool)
+			.withUserConfiguration(Router.class)
+			.run((context) -> {
+				HikariDataSource pool = context.getBean(HikariDataSource.class);
+				TransactionTemplate scope = new TransactionTemplate(new JdbcTransactionManager(pool));
+				scope.setPropagationBehavior(TransactionDefinition.PROPAGATION_SUPPORTS);
+				scope.executeWithoutResult((status) -> {
+					pool.evictConnection(DataSourceUtils.getConnection(context.getBean(Router.class)));
+					await().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 0);
+				});
 			});
-		});
 	}
 
 	@Test

@@ -44,7 +44,8 @@ class PrivateMemberTests {
 
 	@Test
 	void librariesOfThisSpringBootHaveAllMembers() {
-		// Older versions lack that method, and ForwardingErrorHandlerTests covers newer ones
+		// Older versions lack that method, and ForwardingErrorHandlerTests covers newer
+		// ones
 		assertThat(EnumSet.complementOf(EnumSet.of(PrivateMember.KAFKA_CLEAR_PARTITIONS)))
 			.noneMatch(PrivateMember::isMissing);
 	}

@@ -21,8 +21,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * The cost of observing connections for code without a lock. The same pool is
- * used with and without its wrapper, in turns, so that noise affects both alike.
+ * The cost of observing connections for code without a lock. The same pool is used with
+ * and without its wrapper, in turns, so that noise affects both alike.
  */
 final class UnlockedQueries implements Workload {
 
@@ -51,7 +51,8 @@ final class UnlockedQueries implements Workload {
 	@Override
 	public void run(Session session) throws IOException {
 		try (EmbeddedPostgres server = WholeJob.startDatabase()) {
-			run(session, "PostgreSQL", new DriverManagerDataSource(server.getJdbcUrl("postgres", "postgres"), "postgres", ""));
+			run(session, "PostgreSQL",
+					new DriverManagerDataSource(server.getJdbcUrl("postgres", "postgres"), "postgres", ""));
 		}
 		if (!InstalledServer.MYSQL.isAvailable()) {
 			session.results().skip(ID, "LOCK_TEST_SERVERS lacks MySQL");
@@ -69,10 +70,12 @@ final class UnlockedQueries implements Workload {
 			Client plain = new Client((DataSource) ((InfrastructureProxy) bean).getWrappedObject());
 			plain.jdbc().execute("CREATE TABLE account (id INT PRIMARY KEY, balance INT NOT NULL)");
 			plain.jdbc().batchUpdate("INSERT INTO account VALUES (?, 0)", ROWS);
-			compare(session, product + ", one row", plain, observed, (client) -> client.jdbc().queryForList(QUERY, 1, 1));
+			compare(session, product + ", one row", plain, observed,
+					(client) -> client.jdbc().queryForList(QUERY, 1, 1));
 			compare(session, product + ", one row in a transaction", plain, observed,
 					(client) -> client.transactions().execute((status) -> client.jdbc().queryForList(QUERY, 1, 1)));
-			compare(session, product + ", 1000 rows", plain, observed, (client) -> client.jdbc().queryForList(QUERY, 0, 999));
+			compare(session, product + ", 1000 rows", plain, observed,
+					(client) -> client.jdbc().queryForList(QUERY, 0, 999));
 			compare(session, product + ", a batch of 1000", plain, observed,
 					(client) -> client.jdbc().batchUpdate("UPDATE account SET balance = 0 WHERE id = ?", ROWS));
 		}
@@ -80,8 +83,8 @@ final class UnlockedQueries implements Workload {
 
 	private static ConfigurableApplicationContext start(Session session, DriverManagerDataSource database) {
 		return OurLocks.application(LockingAccountApplication.class, session.redis().port(), Contestants.TTL)
-			.run("--spring.datasource.url=" + database.getUrl(), "--spring.datasource.username=" + database.getUsername(),
-					"--lock.tables.initialize=always");
+			.run("--spring.datasource.url=" + database.getUrl(),
+					"--spring.datasource.username=" + database.getUsername(), "--lock.tables.initialize=always");
 	}
 
 	private static void compare(Session session, String name, Client plain, Client observed, Consumer<Client> work) {

@@ -119,8 +119,8 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 				this.history.setReadOnly(Boolean.TRUE.equals(first));
 				yield DriverCall.send(this.target, method, args);
 			}
-			case "isWrapperFor" ->
-				(own(first) != null || hides(proxy, first)) ? (Object) true : DriverCall.send(this.target, method, args);
+			case "isWrapperFor" -> (own(first) != null || hides(proxy, first)) ? (Object) true
+					: DriverCall.send(this.target, method, args);
 			case "unwrap" -> {
 				Object own = own(first);
 				if (own != null) {

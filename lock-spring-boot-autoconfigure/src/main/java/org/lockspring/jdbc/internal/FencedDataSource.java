@@ -58,14 +58,17 @@ public final class FencedDataSource extends DelegatingDataSource implements Infr
 		return wrap(super.getConnection(username, password));
 	}
 
-	/** {@code DataSourceBuilder.derivedFrom} instantiates the class that it finds here. */
+	/**
+	 * {@code DataSourceBuilder.derivedFrom} instantiates the class that it finds here.
+	 */
 	@Override
 	public <T> T unwrap(Class<T> type) throws SQLException {
 		return (type == DataSource.class) ? type.cast(getWrappedObject()) : super.unwrap(type);
 	}
 
 	/** Return a connection of the target as the application gets it. */
-	@SuppressWarnings("ReferenceEquality") // only the same object has the same transaction
+	@SuppressWarnings("ReferenceEquality") // only the same object has the same
+											// transaction
 	public Connection wrap(Connection connection) {
 		RequestCommits.borrowed();
 		Connection known = this.kept;

@@ -71,6 +71,10 @@ final class FencedStatement implements InvocationHandler {
 
 	@Override
 	public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
+		if (DriverProxies.isVendors(method)) {
+			loseSight();
+			return DriverCall.send(this.target, method, args);
+		}
 		try {
 			Object result = pass(proxy, method, args);
 			// The library keeps to its results, and reads them at once
@@ -86,6 +90,10 @@ final class FencedStatement implements InvocationHandler {
 	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find it by identity
 	private @Nullable Object pass(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		Object first = (args != null) ? args[0] : null;
+		// The rules would fail first, with another error than the driver's
+		if (method.getName().startsWith("execute") && this.connection.isClosed()) {
+			return DriverCall.send(this.target, method, args);
+		}
 		switch (method.getName()) {
 			case "execute", "executeQuery", "executeUpdate", "executeLargeUpdate" -> {
 				return execute(sending((first instanceof String sql) ? sql : this.prepared), method, args);
@@ -107,7 +115,8 @@ final class FencedStatement implements InvocationHandler {
 			}
 			case "clearBatch" -> this.batch.clear();
 			case "getConnection" -> {
-				return this.connection;
+				// A closed statement fails, or has none
+				return (DriverCall.send(this.target, method, args) != null) ? this.connection : null;
 			}
 			case "isWrapperFor", "unwrap" -> {
 				boolean unwraps = method.getName().equals("unwrap");
@@ -115,8 +124,7 @@ final class FencedStatement implements InvocationHandler {
 					return unwraps ? this : (Object) true;
 				}
 				if (unwraps) {
-					this.history.loseSight();
-					this.transaction.snapshot().loseSight();
+					loseSight();
 				}
 			}
 			case "equals" -> {
@@ -126,6 +134,11 @@ final class FencedStatement implements InvocationHandler {
 			}
 		}
 		return DriverCall.send(this.target, method, args);
+	}
+
+	private void loseSight() {
+		this.history.loseSight();
+		this.transaction.snapshot().loseSight();
 	}
 
 	private SqlKind sending(String sql) throws SQLException {
@@ -159,7 +172,9 @@ final class FencedStatement implements InvocationHandler {
 
 		APPLICATION,
 
-		/** A router and its pools are all wrapped, and the outermost applies the rules. */
+		/**
+		 * A router and its pools are all wrapped, and the outermost applies the rules.
+		 */
 		OUTER_WRAPPER,
 
 		LIBRARY

@@ -130,7 +130,9 @@ final class ObservedTransaction {
 		}
 	}
 
-	/** Return whether a write is to be fenced. Reports one whose commit would be missed. */
+	/**
+	 * Return whether a write is to be fenced. Reports one whose commit would be missed.
+	 */
 	private boolean needsClaims(SqlKind kind, List<LockLease> leases) throws SQLException {
 		if (leases.stream().noneMatch(OpenWrites::needsClaim) || !rules().hasGuards()) {
 			return false;

@@ -72,7 +72,9 @@ final class WatchedConnection implements Connection, Wrapped<Connection> {
 		return !(connection instanceof WatchedConnection watched) || watched.used;
 	}
 
-	/** Create a statement of the library, which neither uses nor disturbs a connection. */
+	/**
+	 * Create a statement of the library, which neither uses nor disturbs a connection.
+	 */
 	static Statement createOwnStatement(Connection connection, String sql) {
 		if (connection instanceof WatchedConnection watched) {
 			watched.snapshot.noteOwn();

@@ -59,7 +59,8 @@ final class HarmlessWords {
 			TO_TSQUERY TO_TSVECTOR TRANSLATE TRIM TRUNC TRUNCATE UCASE UNHEX UNNEST UPPER UUID UUID_TO_BIN WEEK WEEKDAY YEAR
 			""";
 
-	private static final Set<String> ALL = Set.of((KEYWORDS + TYPES + SESSION + CATALOG + AGGREGATES + SCALARS).split("\\s+"));
+	private static final Set<String> ALL = Set
+		.of((KEYWORDS + TYPES + SESSION + CATALOG + AGGREGATES + SCALARS).split("\\s+"));
 
 	private HarmlessWords() {
 	}

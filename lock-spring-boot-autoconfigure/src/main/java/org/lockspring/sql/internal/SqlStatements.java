@@ -94,8 +94,8 @@ final class SqlStatements {
 	private void command(List<String> words) {
 		boolean postgres = this.syntax == SqlSyntax.POSTGRESQL;
 		switch (word(words, 0)) {
-			case "USE", "LISTEN", "UNLISTEN", "NOTIFY", "FETCH", "MOVE", "CLOSE", "SAVEPOINT", "RELEASE",
-					"DEALLOCATE", "DISCARD", "KILL", "HELP" ->
+			case "USE", "LISTEN", "UNLISTEN", "NOTIFY", "FETCH", "MOVE", "CLOSE", "SAVEPOINT", "RELEASE", "DEALLOCATE",
+					"DISCARD", "KILL", "HELP" ->
 				{
 				}
 			case "SHOW" -> {

@@ -46,7 +46,9 @@ public final class DataSourceFencing implements SmartInstantiationAwareBeanPostP
 
 	private final Environment environment;
 
-	/** The beans whose proxy a circular reference has needed before they were complete. */
+	/**
+	 * The beans whose proxy a circular reference has needed before they were complete.
+	 */
 	private final Set<String> early = ConcurrentHashMap.newKeySet();
 
 	public DataSourceFencing(ConfigurableListableBeanFactory beanFactory, Environment environment) {

@@ -41,7 +41,8 @@ final class UnfenceableSql {
 	/** Return the exception for an error of the application's statement. */
 	static Exception explainStatement(SQLException error, List<ManagedLease> leases) {
 		if (ACTIVE_TRANSACTION.equals(error.getSQLState())) {
-			return refusal(leases, FENCED + "but has a statement that must precede a transaction, such as SET TRANSACTION",
+			return refusal(leases,
+					FENCED + "but has a statement that must precede a transaction, such as SET TRANSACTION",
 					"Take that statement out of the procedure or the text. To choose an isolation level, give the "
 							+ "method @Transactional(isolation = ...)",
 					error);
@@ -51,7 +52,8 @@ final class UnfenceableSql {
 					"Take COMMIT and ROLLBACK out of the procedure. Each call is committed when it returns", error);
 		}
 		if (isMySql(error, NON_TRANSACTIONAL_TABLE)) {
-			return refusal(leases, FENCED + "in which GTIDs forbid a change of a table without transactions, such as MyISAM",
+			return refusal(leases,
+					FENCED + "in which GTIDs forbid a change of a table without transactions, such as MyISAM",
 					"Convert the table with ALTER TABLE ... ENGINE = InnoDB", error);
 		}
 		return error;
@@ -67,9 +69,8 @@ final class UnfenceableSql {
 						failure);
 			}
 			if (cause instanceof UnusableTableException table && table.isMissing()) {
-				return refusal(leases,
-						FENCED + "but the library's table " + table.problem()
-								+ ". The connection may have changed its schema, as with USE, SET search_path or Flyway",
+				return refusal(leases, FENCED + "but the library's table " + table.problem()
+						+ ". The connection may have changed its schema, as with USE, SET search_path or Flyway",
 						"Set lock.tables.schema to the schema that has the library's tables. If each tenant has its "
 								+ "own, create them in this one too",
 						failure);

@@ -153,9 +153,8 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	private Optional<FencingGuard> findGuard(Stream<FencingGuard> candidates) {
-		return candidates
-			.filter((guard) -> TransactionGuard.of(guard) instanceof JdbcGuard database
-					&& database.guards(this.dataSource))
+		return candidates.filter(
+				(guard) -> TransactionGuard.of(guard) instanceof JdbcGuard database && database.guards(this.dataSource))
 			.findFirst();
 	}
 

@@ -76,7 +76,9 @@ abstract class ForwardingErrorHandler implements CommonErrorHandler {
 		this.ordinary.clearThreadState();
 	}
 
-	/** Overrides a method of Spring Kafka 4.2, which is newer than the one we build with. */
+	/**
+	 * Overrides a method of Spring Kafka 4.2, which is newer than the one we build with.
+	 */
 	public void clearThreadStateFor(Collection<TopicPartition> partitions) {
 		var unused = PrivateMember.KAFKA_CLEAR_PARTITIONS.get(this.ordinary, partitions);
 	}

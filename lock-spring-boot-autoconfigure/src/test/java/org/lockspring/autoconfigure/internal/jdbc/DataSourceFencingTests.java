@@ -180,7 +180,8 @@ class DataSourceFencingTests {
 						: new LazyConnectionDataSourceProxy(main);
 				new TransactionTemplate(new JdbcTransactionManager(outer)).executeWithoutResult((status) -> {
 					JdbcTemplate behind = new JdbcTemplate(outer);
-					try (Stream<Integer> ids = behind.queryForStream("SELECT id FROM item", (row, i) -> row.getInt(1))) {
+					try (Stream<Integer> ids = behind.queryForStream("SELECT id FROM item",
+							(row, i) -> row.getInt(1))) {
 						assertThat(ids).containsExactly(1);
 					}
 					behind.update("UPDATE item SET id = 2");

@@ -67,12 +67,6 @@ class WrapperComparisonTests {
 			new Subject(ResultSet.class, (connection) -> connection.createStatement().executeQuery(QUERY)),
 			new Subject(DatabaseMetaData.class, Connection::getMetaData));
 
-	/**
-	 * A closed statement still names its connection, and the error of an execution on a
-	 * closed connection comes from that connection.
-	 */
-	private static final String TOLERATED = "CLOSED \\w*Statement.getConnection.*|CONNECTION_CLOSED \\w*Statement.execute.*";
-
 	private final String url = SqlServers.freshDatabase("h2").getUrl();
 
 	private final DataSourceFencing fencing = new DataSourceFencing(new DefaultListableBeanFactory(),
@@ -88,7 +82,7 @@ class WrapperComparisonTests {
 		Map<String, String> wrapped = outcomes(layers, this::asBean);
 		assertThat(bare.keySet()
 			.stream()
-			.filter((call) -> !call.matches(TOLERATED) && !bare.get(call).equals(wrapped.get(call)))
+			.filter((call) -> !bare.get(call).equals(wrapped.get(call)))
 			.map((call) -> "%n%s: %s, but with the wrapper %s".formatted(call, bare.get(call), wrapped.get(call))))
 			.isEmpty();
 	}
@@ -121,8 +115,10 @@ class WrapperComparisonTests {
 				// Spring's proxies return statements and results unchanged
 				for (Method method : subject.methods(layers.equals("pool*"))) {
 					for (State state : State.values()) {
-						outcomes.put("%s %s.%s%s".formatted(state, subject.type().getSimpleName(), method.getName(),
-								Arrays.toString(method.getParameterTypes())), outcome(dataSource, subject, method, state));
+						outcomes.put(
+								"%s %s.%s%s".formatted(state, subject.type().getSimpleName(), method.getName(),
+										Arrays.toString(method.getParameterTypes())),
+								outcome(dataSource, subject, method, state));
 					}
 				}
 			}
@@ -157,7 +153,8 @@ class WrapperComparisonTests {
 				}
 				events.add(attempt(() -> describe(method.invoke(receiver, arguments(method, subject, receiver)), method,
 						connection, dataSource)));
-				events.add(attempt(() -> connection.isClosed() ? "closed" : "auto-commit " + connection.getAutoCommit()));
+				events
+					.add(attempt(() -> connection.isClosed() ? "closed" : "auto-commit " + connection.getAutoCommit()));
 			}
 			catch (Exception ex) {
 				throw new IllegalStateException(ex);
