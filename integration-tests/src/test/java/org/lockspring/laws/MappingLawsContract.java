@@ -52,7 +52,8 @@ abstract class MappingLawsContract {
 			INTERCEPTOR: [ READ CHANGE ]                               | transparent
 			LOAD_LISTENER: [ READ CHANGE ]                             | transparent
 			UNREADABLE OUTER: CHANGE [ READ ]                          | refused: unverified entity
-			UNREADABLE OUTER CORRECTNESS: CHANGE [ READ ]              | transparent
+			UNREADABLE OUTER: [ READ ]                                 | transparent
+			UNREADABLE OUTER CORRECTNESS: CHANGE [ READ ]              | refused: unverified entity
 			BACK_REFERENCE PERSISTED: [ READ ]                         | transparent
 			BACK_REFERENCE OUTER: CHANGE [ ]                           | transparent
 			CONVERTED_RECORD: CHANGE [ READ ]                          | transparent
@@ -71,7 +72,8 @@ abstract class MappingLawsContract {
 			CUSTOM_LOADER: RIVAL_DELETE [ DELETE ]                     | serial
 			ANY: RIVAL_DELETE [ READ ]                                 | serial
 			IMMUTABLE: RIVAL_CHANGE [ READ ]                           | serial
-			BLOB: RIVAL_CHANGE [ CHANGE ]                              | serial
+			BLOB: RIVAL_CHANGE [ CHANGE ]                              | refused: unverified entity
+			BLOB CORRECTNESS: RIVAL_CHANGE [ CHANGE ]                  | serial
 			COMPUTED: RIVAL_CHANGE [ READ ]                            | serial
 			UNMAPPED_DELETION: CHANGE RIVAL_DELETE [ ]                 | refused
 			BACK_REFERENCE: CHANGE RIVAL_DELETE [ ]                    | refused

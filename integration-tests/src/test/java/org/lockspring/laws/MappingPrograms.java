@@ -116,12 +116,13 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 		return compare(locked, run(program, Variant.SERIAL), "serial", "law 2");
 	}
 
-	/** Return whether an EFFICIENCY lock cannot refresh an entity that is changed. */
+	/** Return whether the lock cannot refresh an entity that is changed. */
 	private static boolean mayUpdateUnverified(Program<Step> program) {
-		return program.has(LockMode.EFFICIENCY) && program.has(Step.CHANGE)
-				&& (program.has(Kind.BLOB, Kind.UNREADABLE)
-						|| (program.has(Kind.CUSTOM_LOADER, Kind.INTERCEPTOR, Kind.LOAD_LISTENER)
-								&& program.has(Step.RIVAL_CHANGE)));
+		boolean incomparable = program.has(Kind.UNREADABLE)
+				|| (program.has(Kind.BLOB) && program.has(LockMode.EFFICIENCY));
+		boolean leftAlone = program.has(Kind.CUSTOM_LOADER, Kind.INTERCEPTOR, Kind.LOAD_LISTENER)
+				&& program.has(Step.RIVAL_CHANGE);
+		return program.has(Step.CHANGE) && (incomparable || leftAlone);
 	}
 
 	private static boolean isRefused(MappingRun run) {
