@@ -144,8 +144,8 @@ class QueuedCallsTests {
 			Supplier<Boolean> call = lockedCall(context);
 			CompletableFuture<Boolean> tick = new CompletableFuture<>();
 			scheduler.execute(this.gate::join);
-			scheduler.schedule(() -> tick.complete(call.get()), new CronTrigger("* * * * * *"));
-			scheduler.scheduleAtFixedRate(() -> LockSupport.parkNanos(1_000_000), Duration.ofNanos(1000));
+			var unused = scheduler.schedule(() -> tick.complete(call.get()), new CronTrigger("* * * * * *"));
+			unused = scheduler.scheduleAtFixedRate(() -> LockSupport.parkNanos(1_000_000), Duration.ofNanos(1000));
 			assertAllRun(context, List.of(tick));
 		});
 	}
