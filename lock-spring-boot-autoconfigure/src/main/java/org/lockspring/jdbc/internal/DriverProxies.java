@@ -1,5 +1,6 @@
 package org.lockspring.jdbc.internal;
 
+import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 import org.springframework.core.NativeDetector;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Creates proxies of connections and statements. Each has the public interfaces of its
@@ -25,15 +27,13 @@ final class DriverProxies {
 	private static final List<Class<?>> STANDARD = List.of(ConnectionProxy.class, Connection.class,
 			CallableStatement.class, PreparedStatement.class, Statement.class);
 
-	private static final ClassValue<Class<?>[]> interfaces = new ClassValue<>() {
+	/** {@link Proxy} would search for the class again for each statement. */
+	private static final ClassValue<Constructor<?>> constructors = new ClassValue<>() {
 
 		@Override
-		protected Class<?>[] computeValue(Class<?> type) {
-			// A method that is declared twice belongs to the first interface
-			List<Class<?>> standard = STANDARD.stream().filter((each) -> each.isAssignableFrom(type)).limit(1).toList();
-			Stream<Class<?>> others = Stream.of(ClassUtils.getAllInterfacesForClass(type, type.getClassLoader()))
-				.filter((each) -> !each.isAssignableFrom(standard.get(0)) && canImplement(each));
-			return Stream.concat(standard.stream(), others).toArray(Class<?>[]::new);
+		protected Constructor<?> computeValue(Class<?> type) {
+			Object sample = Proxy.newProxyInstance(type.getClassLoader(), interfacesOf(type), DriverCall::send);
+			return ThrowingSupplier.of(() -> sample.getClass().getConstructor(InvocationHandler.class)).get();
 		}
 
 	};
@@ -42,7 +42,20 @@ final class DriverProxies {
 	}
 
 	static Object create(Object target, InvocationHandler handler) {
-		return Proxy.newProxyInstance(target.getClass().getClassLoader(), interfaces.get(target.getClass()), handler);
+		try {
+			return constructors.get(target.getClass()).newInstance(handler);
+		}
+		catch (ReflectiveOperationException ex) {
+			throw new IllegalStateException("Cannot wrap a " + target.getClass().getName(), ex);
+		}
+	}
+
+	private static Class<?>[] interfacesOf(Class<?> type) {
+		// A method that is declared twice belongs to the first interface
+		List<Class<?>> standard = STANDARD.stream().filter((each) -> each.isAssignableFrom(type)).limit(1).toList();
+		Stream<Class<?>> others = Stream.of(ClassUtils.getAllInterfacesForClass(type, type.getClassLoader()))
+			.filter((each) -> !each.isAssignableFrom(standard.get(0)) && canImplement(each));
+		return Stream.concat(standard.stream(), others).toArray(Class<?>[]::new);
 	}
 
 	/** A native image has only the proxies that were known when it was built. */

@@ -90,10 +90,6 @@ final class FencedStatement implements InvocationHandler {
 	@SuppressWarnings("ReferenceEquality") // Spring and Hibernate find it by identity
 	private @Nullable Object pass(Object proxy, Method method, Object @Nullable [] args) throws Throwable {
 		Object first = (args != null) ? args[0] : null;
-		// The rules would fail first, with another error than the driver's
-		if (method.getName().startsWith("execute") && this.connection.isClosed()) {
-			return DriverCall.send(this.target, method, args);
-		}
 		switch (method.getName()) {
 			case "execute", "executeQuery", "executeUpdate", "executeLargeUpdate" -> {
 				return execute(sending((first instanceof String sql) ? sql : this.prepared), method, args);

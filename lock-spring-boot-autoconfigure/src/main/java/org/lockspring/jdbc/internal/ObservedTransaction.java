@@ -79,7 +79,7 @@ final class ObservedTransaction {
 
 	private SqlSyntax syntax() throws SQLException {
 		if (this.syntax == null) {
-			this.syntax = syntaxOf(this.target);
+			this.syntax = this.target.isClosed() ? SqlSyntax.OTHER : syntaxOf(this.target);
 		}
 		return this.syntax;
 	}
@@ -90,8 +90,11 @@ final class ObservedTransaction {
 		return SqlSyntax.of((database != null) ? database.getDatabaseProductName() : null);
 	}
 
+	/**
+	 * On a closed connection, the statement itself must fail, with the driver's error.
+	 */
 	private boolean isOpen() throws SQLException {
-		return this.begun != Begun.NO || !this.target.getAutoCommit();
+		return this.begun != Begun.NO || (!this.target.isClosed() && !this.target.getAutoCommit());
 	}
 
 	/** Run a statement of the application. */
@@ -207,7 +210,7 @@ final class ObservedTransaction {
 	@Nullable Object observe(SqlKind kind, DriverCall call) throws Throwable {
 		boolean open = isOpen();
 		SqlSyntax syntax = (open || kind.has(SqlEffect.CONFIGURES)) ? syntax() : SqlSyntax.OTHER;
-		long begin = System.nanoTime();
+		long begin = (open || kind.has(SqlEffect.BEGINS)) ? System.nanoTime() : 0;
 		boolean succeeded = false;
 		try {
 			Object result = call.run();

@@ -18,7 +18,8 @@ public final class PlainSql {
 
 	/** Return whether a text is one query or DML statement. */
 	public static boolean isPlain(String sql) {
-		return sql.indexOf(';') < 0 && PLAIN.matcher(sql).lookingAt();
+		// Every query of the application comes here, and most need no matcher
+		return sql.indexOf(';') < 0 && (sql.regionMatches(true, 0, "select ", 0, 7) || PLAIN.matcher(sql).lookingAt());
 	}
 
 }

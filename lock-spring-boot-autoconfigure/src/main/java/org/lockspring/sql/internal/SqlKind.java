@@ -4,6 +4,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
+import org.springframework.util.ConcurrentLruCache;
+
 /**
  * What a text of SQL may do to rows and to its transaction. It errs only on the safe
  * side: whatever is not known to be harmless counts as a program that reads, writes and
@@ -19,6 +21,12 @@ public final class SqlKind {
 	/** A plain query of a table. */
 	public static final SqlKind QUERY = new SqlKind(EnumSet.of(SqlEffect.EVALUATES, SqlEffect.QUERIES));
 
+	private static final int LONGEST_KEPT = 4096;
+
+	/** Applications send the same few texts again and again. */
+	private static final ConcurrentLruCache<Text, SqlKind> recent = new ConcurrentLruCache<>(256,
+			(text) -> read(text.sql(), text.syntax()));
+
 	private final Set<SqlEffect> effects;
 
 	private SqlKind(Set<SqlEffect> effects) {
@@ -27,6 +35,10 @@ public final class SqlKind {
 
 	/** Return the kind of a text, which may have several statements. */
 	public static SqlKind of(String sql, SqlSyntax syntax) {
+		return (sql.length() <= LONGEST_KEPT) ? recent.get(new Text(sql, syntax)) : read(sql, syntax);
+	}
+
+	private static SqlKind read(String sql, SqlSyntax syntax) {
 		List<String> escapes = syntax.escapes();
 		Set<SqlEffect> effects = SqlStatements.read(new SqlWords(sql, syntax, escapes.get(0)), syntax, true);
 		// A setting that the library cannot see then decides where a string ends
@@ -88,6 +100,9 @@ public final class SqlKind {
 	@Override
 	public String toString() {
 		return this.effects.toString();
+	}
+
+	private record Text(String sql, SqlSyntax syntax) {
 	}
 
 }

@@ -61,11 +61,13 @@ final class FencedBeans {
 
 	static DataSource create(FencedDataSource fenced, boolean subclass, @Nullable ClassLoader loader) {
 		DataSource target = fenced.getWrappedObject();
-		ProxyFactory factory = factory(target.getClass(), subclass, loader, new Connecting(fenced),
+		Connecting connecting = new Connecting(fenced);
+		ProxyFactory factory = factory(target.getClass(), subclass, loader, connecting,
 				(call) -> forward(call, fenced));
 		factory.setTarget(target);
 		Object proxy = factory.getProxy(loader);
 		copyFields(target, proxy);
+		QueryShortcut.install(proxy, factory, fenced, () -> connecting.started);
 		return (DataSource) proxy;
 	}
 

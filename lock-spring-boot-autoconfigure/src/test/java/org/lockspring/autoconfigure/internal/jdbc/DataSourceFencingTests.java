@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -34,6 +35,8 @@ import org.lockspring.testing.LongTtl;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.UsesServer;
 
+import org.springframework.aop.MethodBeforeAdvice;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinitionHolder;
@@ -301,6 +304,19 @@ class DataSourceFencingTests {
 					.withMessageContaining("no fencing guard watches");
 				assertThat(other.queryForList("SELECT id FROM item")).isEmpty();
 			});
+	}
+
+	@Test
+	@Tag("extended")
+	void adviceThatIsAddedToTheProxySeesEachConnection() {
+		this.runner.run((context) -> {
+			JdbcTemplate jdbc = table(context);
+			AtomicInteger connections = new AtomicInteger();
+			((Advised) context.getBean(DataSource.class)).addAdvice((MethodBeforeAdvice) (method, arguments,
+					target) -> connections.addAndGet(method.getName().equals("getConnection") ? 1 : 0));
+			jdbc.queryForList("SELECT id FROM item");
+			assertThat(connections).hasPositiveValue();
+		});
 	}
 
 	private static DataSource database() {
