@@ -73,7 +73,8 @@ abstract class MappingLawsContract {
 			ANY: RIVAL_DELETE [ READ ]                                 | serial
 			IMMUTABLE: RIVAL_CHANGE [ READ ]                           | serial
 			BLOB: RIVAL_CHANGE [ CHANGE ]                              | refused: unverified entity
-			BLOB CORRECTNESS: RIVAL_CHANGE [ CHANGE ]                  | serial
+			BLOB CORRECTNESS: RIVAL_CHANGE [ CHANGE ]                  | refused: unverified entity
+			BLOB CORRECTNESS: RIVAL_CHANGE [ READ ]                    | serial
 			COMPUTED: RIVAL_CHANGE [ READ ]                            | serial
 			UNMAPPED_DELETION: CHANGE RIVAL_DELETE [ ]                 | refused
 			BACK_REFERENCE: CHANGE RIVAL_DELETE [ ]                    | refused

@@ -118,8 +118,7 @@ final class MappingPrograms implements ProgramFamily<MappingPrograms.Step> {
 
 	/** Return whether the lock cannot refresh an entity that is changed. */
 	private static boolean mayUpdateUnverified(Program<Step> program) {
-		boolean incomparable = program.has(Kind.UNREADABLE)
-				|| (program.has(Kind.BLOB) && program.has(LockMode.EFFICIENCY));
+		boolean incomparable = program.has(Kind.UNREADABLE, Kind.BLOB);
 		boolean leftAlone = program.has(Kind.CUSTOM_LOADER, Kind.INTERCEPTOR, Kind.LOAD_LISTENER)
 				&& program.has(Step.RIVAL_CHANGE);
 		return program.has(Step.CHANGE) && (incomparable || leftAlone);
