@@ -19,7 +19,7 @@ class Accounts {
 		return this.jdbc.sql("select balance from account where id = ?").param(id).query(Long.class).single();
 	}
 
-	// Without a transaction, nothing checks an EFFICIENCY lock
+	// With lock.efficiency.on-unavailable=run, nothing checks an EFFICIENCY lock
 	void storeAtOnce(String id, long balance) {
 		this.jdbc.sql("update account set balance = ? where id = ?").params(balance, id).update();
 	}

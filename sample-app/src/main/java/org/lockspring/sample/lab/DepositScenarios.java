@@ -57,7 +57,10 @@ class DepositScenarios {
 	 * and the second one has finished.
 	 */
 	Verdict pause(Run run, LockMode mode, String deposit) throws Exception {
-		return run(run, this.stores.require(mode).name(), Map.of(), (first, second, account) -> {
+		// Otherwise, the pause would have to fall between the holder's check and its
+		// write
+		Map<String, ?> unchecked = Map.of("lock.efficiency.on-unavailable", "run");
+		return run(run, this.stores.require(mode).name(), unchecked, (first, second, account) -> {
 			first.begin(deposit, account);
 			first.await("read");
 			try (Closeable stopped = first.stop()) {
