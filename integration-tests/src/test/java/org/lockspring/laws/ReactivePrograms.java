@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 
+import org.lockspring.internal.report.Risk;
+
 /**
  * Reactive programs that read and write one row under a lock, inside and around R2DBC
  * transactions. Each writer sets its own bit in the value that it has read, and records
@@ -113,7 +115,17 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 				List.of(program.get(Backend.class), program.get(Pool.class)),
 				(absent) -> new ReactiveApplication(this.database, program.get(Backend.class),
 						program.has(Pool.ONE_CONNECTION) ? 1 : 10));
-		return new Refusals(application.context).check(Set.of(), () -> judge(program, application));
+		Refusals refusals = new Refusals(application.context);
+		Verdict verdict = refusals.check(mayFollowSnapshot(program) ? Set.of(Risk.OLD_SNAPSHOT) : Set.of(),
+				() -> judge(program, application));
+		return (verdict.label().equals("transparency") && refusals.include(Risk.OLD_SNAPSHOT))
+				? Verdict.holds("refused: old snapshot") : verdict;
+	}
+
+	/** A query that has failed may have taken the snapshot too. */
+	private boolean mayFollowSnapshot(Program<Step> program) {
+		return program.has(Mode.EFFICIENCY) && hasSnapshot(program) && !program.has(Outer.SERIALIZABLE)
+				&& (program.before().contains(Step.READ) || program.before().contains(Step.BAD_SQL));
 	}
 
 	private Verdict judge(Program<Step> program, ReactiveApplication application) {

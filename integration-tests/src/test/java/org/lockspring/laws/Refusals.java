@@ -39,6 +39,11 @@ final class Refusals {
 			.orElse(verdict);
 	}
 
+	/** Return whether the last program was refused for a mistake. */
+	boolean include(Risk mistake) {
+		return this.reporters.stream().flatMap(Refusals::errors).anyMatch((error) -> error.risk() == mistake);
+	}
+
 	private static Stream<Report> errors(Reporter reporter) {
 		return reporter.reports().stream().filter(Report::error);
 	}
