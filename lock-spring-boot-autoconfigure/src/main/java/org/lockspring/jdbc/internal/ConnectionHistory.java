@@ -3,8 +3,12 @@ package org.lockspring.jdbc.internal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.sql.internal.PlainSql;
@@ -24,6 +28,9 @@ public final class ConnectionHistory {
 	private static final Set<Connection> WRITABLE = Collections
 		.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
+	/** A false match only costs a check. */
+	private static final Pattern ROLLBACK = Pattern.compile("\\b(ROLLBACK|ABORT)\\b", Pattern.CASE_INSENSITIVE);
+
 	private final Connection target;
 
 	/** Stands for the time since the first mark after the last disturbance. */
@@ -37,6 +44,11 @@ public final class ConnectionHistory {
 
 	private boolean setReadOnly;
 
+	/** The application's errors and rollbacks, any of which may have undone a claim. */
+	private final AtomicInteger setbacks = new AtomicInteger();
+
+	private int commits;
+
 	ConnectionHistory(Connection target) {
 		this.target = target;
 	}
@@ -47,11 +59,32 @@ public final class ConnectionHistory {
 	 * @return {@code null} if the transaction could lose its work unseen
 	 */
 	public static @Nullable Mark mark(Connection connection) {
+		return inspect(connection, ConnectionHistory::mark).orElse(null);
+	}
+
+	/**
+	 * Return a check whether the wrapper has since seen an error or a rollback of the
+	 * application. Any thread may call it.
+	 */
+	public static BooleanSupplier watchSetbacks(Connection connection) {
+		return ConnectionHistory.<BooleanSupplier>inspect(connection, (history) -> {
+			int before = history.setbacks.get();
+			return () -> history.setbacks.get() != before;
+		}).orElse(() -> false);
+	}
+
+	/** Return a check whether a commit may have been sent since. */
+	public static BooleanSupplier watchCommits(Connection connection) {
+		return ConnectionHistory.<BooleanSupplier>inspect(connection, (history) -> {
+			int before = history.commits;
+			return () -> history.commits != before;
+		}).orElse(() -> true);
+	}
+
+	private static <T> Optional<T> inspect(Connection connection, Question<T> question) {
 		try {
-			if (!connection.isWrapperFor(ConnectionHistory.class)) {
-				return null;
-			}
-			return connection.unwrap(ConnectionHistory.class).mark();
+			return connection.isWrapperFor(ConnectionHistory.class)
+					? Optional.ofNullable(question.ask(connection.unwrap(ConnectionHistory.class))) : Optional.empty();
 		}
 		catch (SQLException ex) {
 			LostTransactions.failed(connection, ex);
@@ -91,6 +124,9 @@ public final class ConnectionHistory {
 	void sending(String sql, SqlKind kind) {
 		if (kind.has(SqlEffect.CONFIGURES)) {
 			reconfigure();
+			if (ROLLBACK.matcher(sql).find()) {
+				setback();
+			}
 		}
 		if (isMarked() && !PlainSql.isPlain(sql)) {
 			disturb();
@@ -104,6 +140,17 @@ public final class ConnectionHistory {
 	/** Note an error, or a call that may undo or commit the transaction's work. */
 	void disturb() {
 		this.current = null;
+	}
+
+	/** Note an error or a rollback of the application. */
+	void setback() {
+		this.setbacks.incrementAndGet();
+		disturb();
+	}
+
+	/** Note a commit, before it is sent. */
+	void committing() {
+		this.commits++;
 	}
 
 	/** Note that the application has an object that leads to the driver's connection. */
@@ -126,6 +173,12 @@ public final class ConnectionHistory {
 			this.reconfigured = true;
 			WRITABLE.clear();
 		}
+	}
+
+	private interface Question<T> {
+
+		@Nullable T ask(ConnectionHistory history) throws SQLException;
+
 	}
 
 	/** A point in a transaction, whose work until then can be relied on. */

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.stream.Stream;
 
 import org.jspecify.annotations.Nullable;
@@ -25,12 +26,14 @@ public final class DriverSessions {
 	/**
 	 * The public types of the optional drivers, and the methods that this class calls.
 	 */
-	public static final Map<String, List<String>> DRIVERS = Map.of(MYSQL, List.of("getId", "getUser"), MARIADB,
+	public static final Map<String, List<String>> DRIVERS = Map.of(MYSQL, List.of("getId", "getUser", "getProperties"), MARIADB,
 			List.of("getThreadId"));
 
 	private static final List<Method> IDS = Stream.concat(find(MYSQL, "getId"), find(MARIADB, "getThreadId")).toList();
 
 	private static final List<Method> USERS = find(MYSQL, "getUser").toList();
+
+	private static final List<Method> PROPERTIES = find(MYSQL, "getProperties").toList();
 
 	private DriverSessions() {
 	}
@@ -49,6 +52,11 @@ public final class DriverSessions {
 	/** Return the name of the user, or an empty string unless the driver is MySQL's. */
 	public static String user(Connection connection) throws SQLException {
 		return Objects.toString(call(USERS, connection), "");
+	}
+
+	/** Return a setting, or an empty string unless it is set, and the driver is MySQL's. */
+	static String property(Connection connection, String name) throws SQLException {
+		return (call(PROPERTIES, connection) instanceof Properties all) ? all.getProperty(name, "") : "";
 	}
 
 	private static @Nullable Object call(List<Method> getters, Connection connection) throws SQLException {

@@ -1,8 +1,11 @@
 package org.lockspring.jdbc.internal;
 
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The settings that change what fencing may do, as the driver shows them in its URL. */
+/** The settings that change what fencing may do, as the driver shows them. */
 public enum DriverSetting {
 
 	/**
@@ -21,6 +24,14 @@ public enum DriverSetting {
 
 	DriverSetting(String url) {
 		this.url = Pattern.compile(url);
+	}
+
+	/** Return the settings of a session's driver. Sends nothing. */
+	public static Set<DriverSetting> of(JdbcSession session) {
+		// MariaDB's driver shows its separate properties in its URL, and MySQL's does not
+		String url = session.url() + "&queryTimeoutKillsConnection="
+				+ session.withConnection((connection) -> DriverSessions.property(connection, "queryTimeoutKillsConnection"));
+		return Stream.of(values()).filter((setting) -> setting.isIn(url)).collect(Collectors.toSet());
 	}
 
 	public boolean isIn(String url) {

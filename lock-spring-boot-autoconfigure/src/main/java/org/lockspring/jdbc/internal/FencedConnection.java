@@ -109,10 +109,15 @@ public final class FencedConnection implements InvocationHandler, ConnectionWrap
 				yield DriverProxies.create(statement, new FencedStatement(statement, (Connection) proxy,
 						(first instanceof String sql) ? sql : "", this.transaction, this.history));
 			}
-			case "commit" -> this.transaction.end(true, () -> DriverCall.send(this.target, method, args));
-			case "rollback" ->
-				(args == null) ? this.transaction.end(false, () -> DriverCall.send(this.target, method, args))
+			case "commit" -> this.transaction.end(true, () -> {
+				this.history.committing();
+				return DriverCall.send(this.target, method, args);
+			});
+			case "rollback" -> {
+				this.history.setback();
+				yield (args == null) ? this.transaction.end(false, () -> DriverCall.send(this.target, method, args))
 						: DriverCall.send(this.target, method, args);
+			}
 			case "setAutoCommit" -> this.transaction.setAutoCommit(Boolean.TRUE.equals(first),
 					() -> DriverCall.send(this.target, method, args));
 			case "setReadOnly" -> {

@@ -83,6 +83,10 @@ final class FencedStatement implements InvocationHandler {
 		}
 		catch (Throwable ex) {
 			this.history.disturb();
+			// The library prevents the commit if its own error has ended the transaction
+			if (this.sender != Sender.LIBRARY) {
+				this.history.setback();
+			}
 			throw ex;
 		}
 	}

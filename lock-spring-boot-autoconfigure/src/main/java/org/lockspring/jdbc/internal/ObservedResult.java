@@ -68,7 +68,7 @@ final class ObservedResult implements InvocationHandler {
 			return of(DriverCall.send(this.target, method, args), method, proxy, this.history);
 		}
 		catch (Throwable ex) {
-			this.history.disturb();
+			this.history.setback();
 			throw ex;
 		}
 	}

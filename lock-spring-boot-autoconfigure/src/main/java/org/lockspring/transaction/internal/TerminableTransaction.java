@@ -13,6 +13,9 @@ public interface TerminableTransaction {
 	 */
 	Optional<Claimant> findLoss(boolean failed);
 
+	/** Return whether its commit may have reached the driver. JPA flushes before that. */
+	boolean mayHaveSentCommit();
+
 	/** Note that its thread begins another transaction, or resumes one. */
 	void betweenInnerTransactions();
 

@@ -39,13 +39,14 @@ final class TerminationState {
 		if (reported == TransactionSynchronization.STATUS_COMMITTED) {
 			return reported;
 		}
+		boolean sent = committing && this.transaction.mayHaveSentCommit();
 		this.termination = this.transaction.findLoss(reported == TransactionSynchronization.STATUS_UNKNOWN)
-			.map((lost) -> lost.disconnected(committing))
+			.map((lost) -> lost.disconnected(sent))
 			.orElse(null);
 		if (this.termination == null) {
 			return reported;
 		}
-		return committing ? TransactionSynchronization.STATUS_UNKNOWN : TransactionSynchronization.STATUS_ROLLED_BACK;
+		return sent ? TransactionSynchronization.STATUS_UNKNOWN : TransactionSynchronization.STATUS_ROLLED_BACK;
 	}
 
 	/** Note that the callbacks have ended, and return the {@link #termination()}. */

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BinaryOperator;
@@ -19,6 +20,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.lockspring.internal.report.Report;
+import org.lockspring.jdbc.internal.DriverSessions;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.RowBlockedException;
@@ -52,7 +55,8 @@ public final class InnoDbMarks implements MarkStatements {
 			+ "RELEASE_LOCK('lockspring-gate-0'), 0), CONNECTION_ID()";
 
 	private static final String FIND = """
-			SELECT resource, owner, token, CAST(updated_at AS CHAR), CASE WHEN updated_at < {time_ago} THEN 1 ELSE 0 END
+			SELECT resource, owner, token, CAST(updated_at AS CHAR), CASE WHEN updated_at < {time_ago} THEN 1 ELSE 0 END,
+				FLOOR(UNIX_TIMESTAMP() - UNIX_TIMESTAMP(updated_at))
 			FROM lock_fence WHERE resource >= :first AND resource < :end AND owner LIKE :pattern""";
 
 	// Behind a proxy, the number could belong to another server, or to the proxy itself
@@ -62,6 +66,19 @@ public final class InnoDbMarks implements MarkStatements {
 
 	InnoDbMarks(Duration claimTimeout) {
 		this.claimTimeout = claimTimeout;
+	}
+
+	/** ProxySQL answers the bare function itself, with the id of its own handshake. */
+	@Override
+	public Optional<Report> findProxy(JdbcSession session) {
+		long server = session.query("SELECT 0 + CONNECTION_ID()").get(0).number(0);
+		return (server == session.withConnection(DriverSessions::id)) ? Optional.empty()
+				: Optional.of(TakeoverObstacles.PROXY);
+	}
+
+	@Override
+	public boolean mayCauseFailover() {
+		return false;
 	}
 
 	@Override
@@ -158,11 +175,24 @@ public final class InnoDbMarks implements MarkStatements {
 	@Override
 	public List<Older> findOlder(JdbcSession session, FenceClaim claim) {
 		Map<Integer, Older> newest = new LinkedHashMap<>();
-		for (OpenMark mark : find(session, Mark.digest(claim) + " %")) {
+		for (OpenMark mark : sinceStart(session, find(session, Mark.digest(claim) + " %"))) {
 			newest.merge(mark.of().transaction(), mark.of(),
 					BinaryOperator.maxBy(Comparator.comparingLong(Older::token)));
 		}
 		return newest.values().stream().filter((found) -> found.token() < claim.token().value()).toList();
+	}
+
+	/**
+	 * A restarted server rolls back in the background, and MariaDB meanwhile gives the
+	 * ids in those marks to new connections.
+	 */
+	private static List<OpenMark> sinceStart(JdbcSession session, List<OpenMark> marks) {
+		if (marks.isEmpty()) {
+			return marks;
+		}
+		long uptime = Long.parseLong(session.query("SHOW GLOBAL STATUS LIKE 'Uptime'").get(0).text(1));
+		// Both are whole seconds, and the uptime has been read later
+		return marks.stream().filter((mark) -> mark.age() + 1 < uptime).toList();
 	}
 
 	@Override
@@ -236,7 +266,12 @@ public final class InnoDbMarks implements MarkStatements {
 		return result.get(0).text(0).equals("1");
 	}
 
-	private record OpenMark(Older of, int lender) {
+	/**
+	 * An uncommitted mark.
+	 *
+	 * @param age in seconds
+	 */
+	private record OpenMark(Older of, int lender, long age) {
 
 		private static final Pattern FORMAT = Pattern.compile(PREFIX + "(\\d{1,18}):\\d+ \\S+ (\\d{1,9}) (\\d{1,9})");
 
@@ -244,7 +279,7 @@ public final class InnoDbMarks implements MarkStatements {
 			Matcher mark = FORMAT.matcher(row.text(0) + " " + row.text(1));
 			return mark.matches()
 					? Stream.of(new OpenMark(new Older(Long.parseLong(mark.group(1)), Integer.parseInt(mark.group(2)),
-							row.number(2), row.number(4) == 0), Integer.parseInt(mark.group(3))))
+							row.number(2), row.number(4) == 0), Integer.parseInt(mark.group(3)), row.number(5)))
 					: Stream.empty();
 		}
 

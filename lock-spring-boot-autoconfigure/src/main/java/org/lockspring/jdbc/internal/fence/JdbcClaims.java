@@ -66,6 +66,9 @@ public final class JdbcClaims {
 
 	private final Witnesses witnesses;
 
+	/** {@code null} unless the guard is a bean. */
+	private volatile TerminationSettings.@Nullable Mode mode;
+
 	private volatile @Nullable StaleTransactions stale;
 
 	public JdbcClaims(DataSource dataSource, LockTables tables, Duration claimTimeout, AutoCommitDataSource autoCommit,
@@ -86,10 +89,13 @@ public final class JdbcClaims {
 		this.blocked.join(beanFactory);
 	}
 
-	/** Begin to end stale transactions. */
-	public void terminate(TerminationSettings settings) {
-		this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings.pools(), this.claimTimeout,
-				this.reporter);
+	/** Begin to end stale transactions, if the settings allow that. */
+	public void configure(TerminationSettings settings) {
+		this.mode = settings.mode();
+		if (settings.enabled()) {
+			this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings, this.claimTimeout,
+					this.reporter);
+		}
 	}
 
 	public Optional<StaleTransactions> stale() {
@@ -295,15 +301,22 @@ public final class JdbcClaims {
 					+ "outside of that transaction");
 		}
 		else if (StaleTransactions.supports(database.dialect())) {
-			advice.add(stale().map((ending) -> ending.remedy(cause))
-				.orElse("Set " + TerminationSettings.PROPERTY
-						+ "=true on all instances, so that the next holder ends the transaction of a stalled one"));
+			advice.add(stale().map((ending) -> ending.remedy(cause)).orElseGet(this::explainNoTakeovers));
 		}
 		advice.add(database.blockerRemedy("lock_fence"));
 		if (database.dialect().has(SqlTrait.LOCKS_GAPS)) {
 			advice.add("It can also belong to a neighboring key, unless it uses READ COMMITTED");
 		}
 		return advice.toString();
+	}
+
+	private String explainNoTakeovers() {
+		if (this.mode == TerminationSettings.Mode.OFF) {
+			return "Takeovers are off. Remove " + TerminationSettings.PROPERTY
+					+ "=false on all instances, so that the next holder ends the transaction of a stalled one";
+		}
+		return (this.mode != null) ? "Takeovers are off, because the instances share no store for their locks"
+				: "Takeovers are off, because the fencing guard is not a bean";
 	}
 
 	private LockUnavailableException blocked(List<FenceClaim> claims, DataAccessException cause,

@@ -3,9 +3,11 @@ package org.lockspring.jdbc.internal.fence;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
+import org.lockspring.internal.report.Report;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.sql.internal.FenceClaim;
 
@@ -80,10 +82,14 @@ public interface MarkStatements {
 	/** Return the open transactions whose marks show an older token of a key. */
 	List<Older> findOlder(JdbcSession session, FenceClaim claim);
 
-	/** Return whether a proxy could take a termination for the failure of its server. */
-	default boolean mayCauseFailover(JdbcSession session) {
-		return false;
-	}
+	/**
+	 * Ask whether a session has a proxy that makes a termination unsafe. Neither starts a
+	 * snapshot, nor ends the caller's transaction.
+	 */
+	Optional<Report> findProxy(JdbcSession session);
+
+	/** Return whether such a proxy takes a termination for the failure of its server. */
+	boolean mayCauseFailover();
 
 	/**
 	 * End the connection of a transaction.

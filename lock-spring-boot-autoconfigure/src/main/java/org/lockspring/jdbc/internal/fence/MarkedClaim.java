@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
 import org.lockspring.jdbc.internal.UnusableTableException;
@@ -87,11 +86,6 @@ record MarkedClaim(WitnessedClaim open, FenceClaim claim, MarkedTransaction tran
 		// The witness also shows that the connection leads to the claim's database
 		return !this.open.witness().equals(Witness.NONE) && this.transaction.exemptFromOutside(this.claim,
 				(outside) -> this.open.witness().ask(outside, confirmed) == ClaimStatus.HELD);
-	}
-
-	/** Report that the thread's callbacks will run without an exemption. */
-	void reportUnprotectedCallbacks(LockLease lease) {
-		this.rights.reportUnprotectedCallbacks(lease);
 	}
 
 	private boolean send(BooleanSupplier statement) {

@@ -47,14 +47,8 @@ final class MarkedLoan implements LoanChecks {
 		boolean seen = passed && (status == ClaimStatus.HELD || this.claim.isInSameDatabase());
 		// The mark ends with the commit, but the callbacks can still write after it
 		boolean seenThroughout = seen && !TransactionCallbacks.hasApplicationCallbacks();
-		if (status == ClaimStatus.HELD) {
-			if (seenThroughout || this.claim.exemptFromOutside(() -> true)) {
-				return true;
-			}
-			if (seen && !this.loan.isInner()) {
-				this.claim.reportUnprotectedCallbacks(lease);
-				return true;
-			}
+		if (status == ClaimStatus.HELD && (seenThroughout || this.claim.exemptFromOutside(() -> true))) {
+			return true;
 		}
 		return this.loan.verify((status == ClaimStatus.HELD) ? ClaimStatus.NONE : status,
 				seenThroughout ? this.claim::repeat : this.claim::exemptAndRepeat,

@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-
-import javax.sql.DataSource;
 
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.BorrowedConnection;
+import org.lockspring.jdbc.internal.ConnectionHistory;
 import org.lockspring.jdbc.internal.ConnectionLocks;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
@@ -26,9 +26,7 @@ import org.lockspring.transaction.internal.TerminableTransaction;
 import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.dao.DataAccessException;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.support.JdbcUtils;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * The {@linkplain Mark marks} of one open transaction. Only its own thread adds marks,
@@ -71,6 +69,8 @@ final class MarkedTransaction implements TerminableTransaction {
 	/** The pool's wrapper is also closed if it has only been returned. */
 	private final Connection physical;
 
+	private final BooleanSupplier commitSent;
+
 	/** The leases whose successors may end the transaction. */
 	private final Map<FenceClaim, Claimant> terminableFor = new ConcurrentHashMap<>(2);
 
@@ -90,6 +90,7 @@ final class MarkedTransaction implements TerminableTransaction {
 		this.rights = rights;
 		this.pooled = pooled;
 		this.physical = OpenTransaction.unwrap(pooled);
+		this.commitSent = ConnectionHistory.watchCommits(pooled);
 	}
 
 	boolean isMarkable() {
@@ -208,6 +209,11 @@ final class MarkedTransaction implements TerminableTransaction {
 				: Optional.empty();
 	}
 
+	@Override
+	public boolean mayHaveSentCommit() {
+		return this.commitSent.getAsBoolean();
+	}
+
 	/** Return whether the driver has seen the connection end. Sends nothing. */
 	boolean isKnownDisconnected() {
 		try {
@@ -259,15 +265,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	private boolean call(Connection connection, Predicate<JdbcSession> work) {
-		DataSource single = new BorrowedConnection(connection);
-		// An unbound data source would add a callback to the transaction each time
-		TransactionSynchronizationManager.bindResource(single, new ConnectionHolder(connection));
-		try {
-			return work.test(new JdbcSession(single, this.database));
-		}
-		finally {
-			TransactionSynchronizationManager.unbindResource(single);
-		}
+		return BorrowedConnection.call(connection, this.database, work::test);
 	}
 
 }

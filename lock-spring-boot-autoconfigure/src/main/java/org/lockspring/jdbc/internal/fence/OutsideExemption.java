@@ -106,14 +106,14 @@ final class OutsideExemption {
 			return this.connections.tryKeep().orElse(null);
 		}
 		catch (SQLException | DataAccessException ex) {
-			this.rights.reportFailedSpareConnection(ex);
+			this.rights.obstacles().spareConnectionFailed(ex);
 			return null;
 		}
 	}
 
 	private void pause(SecondConnections.Kept failed, Exception error) {
 		failed.keepers().pause();
-		this.rights.reportFailedSpareConnection(error);
+		this.rights.obstacles().spareConnectionFailed(error);
 	}
 
 	/** Lift the exemption if its borrowers are over. Only for the exempt thread. */

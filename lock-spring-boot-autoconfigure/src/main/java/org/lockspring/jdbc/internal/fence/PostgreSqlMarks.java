@@ -7,11 +7,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
+import org.lockspring.internal.report.Report;
 import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.sql.SqlRow;
 import org.lockspring.sql.internal.FenceClaim;
 
@@ -194,8 +197,15 @@ final class PostgreSqlMarks implements MarkStatements {
 	}
 
 	@Override
-	public boolean mayCauseFailover(JdbcSession session) {
-		return session.withConnection(Pgpool::serves);
+	public Optional<Report> findProxy(JdbcSession session) {
+		// Pools and filters would log the error, and the wrapper take it for a setback
+		return session.withConnection((connection) -> Pgpool.serves(OpenTransaction.unwrap(connection)))
+				? Optional.of(TakeoverObstacles.PGPOOL) : Optional.empty();
+	}
+
+	@Override
+	public boolean mayCauseFailover() {
+		return true;
 	}
 
 	@Override

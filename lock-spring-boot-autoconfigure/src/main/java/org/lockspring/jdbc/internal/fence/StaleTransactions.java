@@ -9,7 +9,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
@@ -52,13 +51,13 @@ public final class StaleTransactions {
 
 	private final TerminationRights rights;
 
-	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, UnaryOperator<DataSource> pools,
+	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, TerminationSettings settings,
 			Duration claimTimeout, Reporter reporter) {
 		this.innoDb = new InnoDbMarks(claimTimeout);
-		this.rights = new TerminationRights(reporter);
 		this.dataSource = dataSource;
 		this.autoCommit = autoCommit;
-		this.second = new SecondConnections(dataSource, autoCommit, pools);
+		this.second = new SecondConnections(dataSource, autoCommit, settings.pools());
+		this.rights = new TerminationRights(reporter, settings.mode() == TerminationSettings.Mode.ON, this.second);
 	}
 
 	private Optional<MarkStatements> statements(JdbcSession session) {
@@ -150,11 +149,19 @@ public final class StaleTransactions {
 		return this.rights.recentDenial()
 			.map((denied) -> TerminationSettings.PROPERTY + " may not end it (" + denied.evidence() + "): "
 					+ denied.remedy())
+			.or(this.rights.obstacles()::describeLatest)
 			.orElse("No takeover applies: the transaction is not known to be an older holder's, and safe to end");
 	}
 
-	/** Return whether the database user may end connections. Asks the database. */
-	public Assumption assumption() {
+	/**
+	 * Return whether the database user may end connections. Asks the database.
+	 * @return empty unless the application has asked for takeovers
+	 */
+	public Optional<Assumption> assumption() {
+		return this.rights.areRequested() ? Optional.of(checkRights()) : Optional.empty();
+	}
+
+	private Assumption checkRights() {
 		try {
 			return this.autoCommit
 				.call((session) -> statements(session).map((statements) -> this.rights.check(statements, session))

@@ -47,7 +47,7 @@ final class Takeover {
 
 	private @Nullable RuntimeException failedSearch;
 
-	/** Whether a termination is known to cause no failover. */
+	/** Whether the route of the last search has allowed a termination. */
 	private boolean harmless;
 
 	Takeover(FenceTable table, MarkStatements statements, Mark mark, Claimant claimant, @Nullable MarkedTransaction own,
@@ -118,7 +118,8 @@ final class Takeover {
 				return Search.NOTHING;
 			}
 			// Before the store's confirmation, which should be recent at the termination
-			this.harmless = this.harmless || this.rights.avoidsFailover(this.statements, session);
+			this.harmless = (this.harmless && session.equals(this.table.session()))
+					|| this.rights.mayTerminateOn(this.statements, session);
 			if (!this.harmless) {
 				return Search.NOTHING;
 			}

@@ -3,14 +3,16 @@ package org.lockspring.jdbc.internal.fence;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockLease;
 import org.lockspring.LockRequest;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.backend.Assumption;
+import org.lockspring.internal.Memo;
 import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
@@ -20,7 +22,6 @@ import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.internal.ConnectionErrors;
 import org.lockspring.sql.internal.FenceClaim;
-import org.lockspring.transaction.internal.TransactionReports;
 
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.DataAccessException;
@@ -30,7 +31,7 @@ import org.springframework.jdbc.UncategorizedSQLException;
 final class TerminationRights {
 
 	static final String POSSIBLE_CAUSE = "The statement may be one that only " + TerminationSettings.PROPERTY
-			+ " needs";
+			+ " needs. Set that to false to find out";
 
 	private static final Assumption UNKNOWN = Assumption
 		.unchecked("takeover-rights", "The database user may end the connection of a stalled holder")
@@ -44,43 +45,25 @@ final class TerminationRights {
 	/** Only a termination shows whether another user's connection can be ended. */
 	private static final Duration DENIAL_MEMORY = Duration.ofHours(1);
 
-	private static final Report FAILOVER = spared("failover",
-			"in its failover modes, MariaDB's driver would take an ended connection for a dead server, and write to "
-					+ "another one or replay the transaction",
-			"For takeovers, use a URL without transactionReplay, and with one host, whose address follows the primary");
-
-	private static final Report FATAL_TIMEOUT = spared("query-timeout",
-			"with queryTimeoutKillsConnection, the next holder would lose its connection after a second",
-			"Remove that setting from the URL");
-
 	private static final Report REFUSED = new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
 			"a claim has failed, perhaps because a proxy or a full server cannot run or cancel the statements of this property",
-			"In that case, raise the server's connection limit, or remove the property")
+			"In that case, raise the server's connection limit, or set the property to false")
 		.named("failed-claim");
-
-	private static final Report NO_FUNCTIONS = new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
-			"takeovers are off, so stalled holders block their keys: the database refuses advisory locks or GET_LOCK",
-			"Allow these functions, or use an idle transaction timeout in place of the property")
-		.named("refused-functions");
-
-	private static final Report PGPOOL = new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
-			"this instance ends no transaction, so stalled holders block their keys: Pgpool could take an ended "
-					+ "connection for a shutdown, and detach the primary",
-			"Use an idle transaction timeout in place of the property")
-		.named("pgpool");
-
-	private static final Report NO_SPARE_CONNECTION = new Report(Risk.DRIVER_SETTING, false,
-			TerminationSettings.PROPERTY,
-			"the library's spare connection has failed, so inner transactions with callbacks do without one for a minute",
-			"Check the network, and the connection limits of the server and its proxy")
-		.named("spare-connection");
 
 	/** MySQL's errors for a full server, which the overdue statement receives. */
 	private static final Set<Integer> NO_CONNECTION_TO_CANCEL = Set.of(1040, 1203, 1226);
 
 	private final Reporter reporter;
 
-	private final MarkSupport support = new MarkSupport();
+	/** Whether the application has asked for takeovers, and so vouches for its route. */
+	private final boolean requested;
+
+	private final TakeoverObstacles obstacles;
+
+	private final MarkSupport support;
+
+	/** The settings of the driver, by URL. */
+	private final Map<String, Set<DriverSetting>> drivers = new ConcurrentHashMap<>();
 
 	private volatile @Nullable Denial denial;
 
@@ -88,34 +71,36 @@ final class TerminationRights {
 
 	private volatile boolean releasesEarly;
 
-	TerminationRights(Reporter reporter) {
+	TerminationRights(Reporter reporter, boolean requested, SecondConnections spare) {
 		this.reporter = reporter;
+		this.requested = requested;
+		this.obstacles = new TakeoverObstacles(reporter, requested);
+		this.support = new MarkSupport(this.obstacles, requested ? null : spare);
 	}
 
-	/** An unmet assumption would stop applications that run well without takeovers. */
-	private static Report spared(String name, String reason, String remedy) {
-		return new Report(Risk.DRIVER_SETTING, false, TerminationSettings.PROPERTY,
-				"this instance is spared, so its stalled holders block their keys: " + reason, remedy)
-			.named(name);
+	boolean areRequested() {
+		return this.requested;
+	}
+
+	TakeoverObstacles obstacles() {
+		return this.obstacles;
 	}
 
 	/** Return whether a session's driver tolerates that its connection is ended. */
 	boolean survivesTermination(JdbcSession session) {
-		return lacks(session, DriverSetting.FAILOVER, FAILOVER) && lacks(session, DriverSetting.REPLAY, FAILOVER);
+		return lacks(session, DriverSetting.FAILOVER, TakeoverObstacles.FAILOVER) && lacks(session, DriverSetting.REPLAY, TakeoverObstacles.FAILOVER);
 	}
 
 	/**
 	 * Return whether it tolerates the timeout by which a successor notices a blockage.
 	 */
 	boolean survivesTimeout(JdbcSession session) {
-		return lacks(session, DriverSetting.FATAL_TIMEOUT, FATAL_TIMEOUT);
+		return lacks(session, DriverSetting.FATAL_TIMEOUT, TakeoverObstacles.FATAL_TIMEOUT);
 	}
 
-	/** Return whether a session's database has the functions for marks and gates. */
+	/** Return whether a session's database and route allow marks and gates. */
 	boolean allowsMarks(MarkStatements statements, JdbcSession session) {
-		Optional<RuntimeException> refusal = this.support.findRefusal(statements, session);
-		refusal.ifPresent((error) -> this.reporter.report(NO_FUNCTIONS.on("The error is: " + reason(error))));
-		return refusal.isEmpty();
+		return this.support.allows(statements, session);
 	}
 
 	/** Note that a statement with a mark has been refused. */
@@ -123,20 +108,22 @@ final class TerminationRights {
 		this.support.doubt();
 	}
 
-	/** Return whether a session's proxy tolerates a termination. Asks it. */
-	boolean avoidsFailover(MarkStatements statements, JdbcSession session) {
-		boolean endangered = statements.mayCauseFailover(session);
-		this.behindPgpool = endangered;
-		if (endangered) {
-			this.reporter.report(PGPOOL);
-		}
-		return !endangered;
+	/**
+	 * Return whether a termination may be sent on a session. Asks again, because a URL
+	 * can have several routes.
+	 */
+	boolean mayTerminateOn(MarkStatements statements, JdbcSession session) {
+		Optional<Report> proxy = (this.requested && !statements.mayCauseFailover()) ? Optional.empty()
+				: statements.findProxy(session);
+		this.behindPgpool = proxy.filter(TakeoverObstacles.PGPOOL::equals).isPresent();
+		proxy.ifPresent(this.obstacles::found);
+		return proxy.isEmpty();
 	}
 
 	private boolean lacks(JdbcSession session, DriverSetting setting, Report report) {
-		boolean present = setting.isIn(session.url());
+		boolean present = Memo.in(this.drivers, session.url(), (absent) -> DriverSetting.of(session)).contains(setting);
 		if (present) {
-			this.reporter.report(report);
+			this.obstacles.found(report);
 		}
 		return !present;
 	}
@@ -151,13 +138,13 @@ final class TerminationRights {
 			return EARLY_RELEASE;
 		}
 		if (!survivesTermination(session)) {
-			return unknown(FAILOVER.problem());
+			return unknown(TakeoverObstacles.FAILOVER.problem());
 		}
 		if (!allowsMarks(statements, session)) {
-			return unknown(NO_FUNCTIONS.problem());
+			return unknown(TakeoverObstacles.NO_FUNCTIONS.problem());
 		}
 		if (this.behindPgpool) {
-			return unknown(PGPOOL.problem());
+			return unknown(TakeoverObstacles.PGPOOL.problem());
 		}
 		return revoked(statements, session).or(this::recentDenial)
 			.orElseGet(() -> UNKNOWN.withEvidence(true, "for the connections of the same user"));
@@ -208,19 +195,6 @@ final class TerminationRights {
 
 	static String reason(Exception error) {
 		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
-	}
-
-	void reportFailedSpareConnection(Exception error) {
-		this.reporter.report(NO_SPARE_CONNECTION.on("The error is: " + reason(error)));
-	}
-
-	/** A warning, because most callbacks do not write. */
-	void reportUnprotectedCallbacks(LockLease lease) {
-		this.reporter.report(TransactionReports.of(Risk.INNER_COMMIT, false, lease,
-				"it has callbacks, such as after-commit listeners, and shares its lock with another thread's transaction. "
-						+ "The library has no spare connection to keep the next holder from ending that transaction, so "
-						+ "the callbacks' writes outside a transaction could overwrite the next holder's work",
-				"Add REQUIRES_NEW to the listeners that write"));
 	}
 
 	/** Note that a transaction has returned its connection before it passed its gate. */
