@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.RequestCommits;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlDatabase;
+import org.lockspring.transaction.internal.TransactionConflictException;
 
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.DataAccessResourceFailureException;
@@ -67,21 +68,7 @@ public final class AutoCommitDataSource extends DelegatingDataSource {
 
 	/** As {@link #call}, but in one transaction of their own. */
 	public <T> T callTogether(Function<JdbcSession, T> statements) {
-		return call((session) -> session.withConnection((connection) -> {
-			connection.setAutoCommit(false);
-			try {
-				T result = statements.apply(session);
-				connection.commit();
-				return result;
-			}
-			catch (RuntimeException | SQLException ex) {
-				connection.rollback();
-				throw ex;
-			}
-			finally {
-				connection.setAutoCommit(true);
-			}
-		}));
+		return call((session) -> session.inTransaction(() -> statements.apply(session)));
 	}
 
 	/** As {@link #call}, but gives the connection up as soon as a row is blocked. */
@@ -169,7 +156,7 @@ public final class AutoCommitDataSource extends DelegatingDataSource {
 				return statements.get();
 			}
 			catch (DataAccessException ex) {
-				if (!repeatable.test(ex) || deadline - System.nanoTime() < 0
+				if (!repeatable.test(ex) || (ex instanceof TransactionConflictException conflict && conflict.isRefusal()) || deadline - System.nanoTime() < 0
 						|| Thread.currentThread().isInterrupted()) {
 					throw ex;
 				}

@@ -30,8 +30,14 @@ public interface ConnectionRules {
 	/** Run an auto-commit statement in a fenced transaction of its own. */
 	@Nullable Object runFenced(Connection connection, SqlKind kind, DriverCall statement) throws Throwable;
 
-	/** Claim for some leases, right before a commit that the fence has not checked. */
-	void claimBeforeCommit(Connection connection, List<ManagedLease> leases);
+	/**
+	 * Claim for some leases, right before a commit that the fence has not checked.
+	 * @return those that the claim of another transaction covers instead
+	 */
+	List<ManagedLease> claimBeforeCommit(Connection connection, List<ManagedLease> leases);
+
+	/** After such a commit, fail unless that other claim has lasted. */
+	void confirmCovered(Connection committed, ManagedLease lease);
 
 	/**
 	 * Return whether an outer transaction protects the writes of a callback. At their

@@ -209,6 +209,28 @@ public final class JdbcSession implements TransactionSession {
 		});
 	}
 
+	/**
+	 * Run statements in one transaction. The session must have one connection, in
+	 * auto-commit mode.
+	 */
+	public <T> T inTransaction(Supplier<T> statements) {
+		return withConnection((connection) -> {
+			connection.setAutoCommit(false);
+			try {
+				T result = statements.get();
+				connection.commit();
+				return result;
+			}
+			catch (RuntimeException | SQLException ex) {
+				connection.rollback();
+				throw ex;
+			}
+			finally {
+				connection.setAutoCommit(true);
+			}
+		});
+	}
+
 	private static List<SqlRow> rows(Statement statement) throws SQLException {
 		List<SqlRow> rows = new ArrayList<>();
 		try (ResultSet result = statement.getResultSet()) {

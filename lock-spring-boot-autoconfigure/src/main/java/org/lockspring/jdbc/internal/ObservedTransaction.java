@@ -268,9 +268,17 @@ final class ObservedTransaction {
 
 	/** Run a call that commits or rolls back, if a transaction is open. */
 	@Nullable Object end(boolean commits, DriverCall call) throws Throwable {
-		if (commits && this.writes != null && !isCheckedByFence()) {
-			checkCommit(this.writes);
+		OpenWrites unchecked = (commits && this.writes != null && !isCheckedByFence()) ? this.writes : null;
+		if (unchecked == null) {
+			return send(call);
 		}
+		checkCommit(unchecked);
+		Object result = send(call);
+		unchecked.confirm();
+		return result;
+	}
+
+	private @Nullable Object send(DriverCall call) throws Throwable {
 		boolean ended = this.begun == Begun.NO;
 		try {
 			Object result = call.run();

@@ -25,6 +25,9 @@ final class OpenWrites {
 
 	private final Set<ManagedLease> fenced = new LinkedHashSet<>(0);
 
+	/** The locks for which the claim of another transaction protects the writes. */
+	private final Set<ManagedLease> covered = new LinkedHashSet<>(0);
+
 	/** The locks of the 'transaction' backend, which only count the commit. */
 	private final Set<ManagedLease> rowLocks = new LinkedHashSet<>(0);
 
@@ -59,8 +62,8 @@ final class OpenWrites {
 		boolean inCallback = TransactionState.current().isCompleted();
 		for (LockLease each : leases) {
 			ManagedLease lease = ManagedLease.of(each);
-			if (claims && needsClaim(lease) && !(inCallback && this.rules.isCoveredByOuter(lease))) {
-				this.fenced.add(lease);
+			if (claims && needsClaim(lease)) {
+				((inCallback && this.rules.isCoveredByOuter(lease)) ? this.covered : this.fenced).add(lease);
 			}
 			// Spring commits such writes while it cleans up, and hides a refusal
 			if (!inCallback || !this.rules.isBound(this.connection)) {
@@ -80,8 +83,13 @@ final class OpenWrites {
 	void check() {
 		if ((needClaims() || this.unfenced.hasLost()) && (this.certain || this.rules.canWrite(this.connection))) {
 			this.unfenced.check();
-			this.rules.claimBeforeCommit(this.connection, List.copyOf(this.fenced));
+			this.covered.addAll(this.rules.claimBeforeCommit(this.connection, List.copyOf(this.fenced)));
 		}
+	}
+
+	/** After the commit, fail if a borrowed claim has not lasted until then. */
+	void confirm() {
+		this.covered.forEach((lease) -> this.rules.confirmCovered(this.connection, lease));
 	}
 
 	/** Note that a later failure cannot promise that nothing was committed. */

@@ -1,6 +1,8 @@
 package org.lockspring.transaction.internal;
 
-/** The lease behind a claim, for a guard that ends stale transactions. */
+import java.util.OptionalLong;
+
+/** The lease behind the claims at one guard. */
 public interface Claimant {
 
 	/** Return whether the lease is valid, as far as this process knows. */
@@ -8,6 +10,14 @@ public interface Claimant {
 
 	/** Return whether the lease is valid, and the store confirms that. Blocks. */
 	boolean isConfirmed();
+
+	/**
+	 * Return the {@link System#nanoTime} before the token's first claim. That may have been
+	 * undone, so a further claim must find no older token that was written since. Any
+	 * thread may call this.
+	 * @return empty before the first claim, and once the token is committed
+	 */
+	OptionalLong uncommittedSince();
 
 	/** Note that the claim has ended the transaction of an older holder. */
 	void endedStaleTransaction();

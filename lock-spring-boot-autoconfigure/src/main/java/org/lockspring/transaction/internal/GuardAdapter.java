@@ -1,5 +1,9 @@
 package org.lockspring.transaction.internal;
 
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.function.Function;
+
 import org.jspecify.annotations.Nullable;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
@@ -27,6 +31,16 @@ record GuardAdapter(FencingGuard guard) implements TransactionGuard {
 	@Override
 	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
 		return null;
+	}
+
+	@Override
+	public void claimAfterRollback(String resource, FencingToken token) {
+		this.guard.claimAfterRollback(resource, token);
+	}
+
+	@Override
+	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens, Function<String, OptionalLong> since) {
+		return this.guard.commitTrailingWrites(tokens);
 	}
 
 	@Override

@@ -22,6 +22,14 @@ public interface OpenClaim {
 	}
 
 	/**
+	 * Return whether its transaction has since had an error or a rollback, as to a
+	 * savepoint. Sends nothing.
+	 */
+	default boolean hasHadSetback() {
+		return false;
+	}
+
+	/**
 	 * Ask the resource whether the claim is in force, in the calling thread's
 	 * transaction. That must be another one than the claim's.
 	 * @param confirmed asks the lock store, if the resource cannot rule out that it is
@@ -29,6 +37,11 @@ public interface OpenClaim {
 	 * @throws org.lockspring.LockUnavailableException if neither confirms the claim
 	 */
 	default ClaimStatus status(BooleanSupplier confirmed) {
+		return ClaimStatus.NONE;
+	}
+
+	/** As {@link #status}, right after the calling thread's transaction has committed. */
+	default ClaimStatus statusAfterCommit(BooleanSupplier confirmed) {
 		return ClaimStatus.NONE;
 	}
 

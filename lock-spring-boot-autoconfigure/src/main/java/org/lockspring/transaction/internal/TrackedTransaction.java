@@ -65,6 +65,9 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	/** {@code null} unless a successor may end the transaction. */
 	private @Nullable TerminationState terminable;
 
+	/** The exception for the caller of a commit that may be overwritten. */
+	private @Nullable RuntimeException uncertainty;
+
 	/** The resources that stay bound during a call that must not join. */
 	private List<Object> callerResources = List.of();
 
@@ -195,6 +198,16 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 			this.terminable = new TerminationState(factory.get());
 		}
 		return this.terminable;
+	}
+
+	void failAfterCommit(RuntimeException uncertainty) {
+		this.uncertainty = uncertainty;
+	}
+
+	/** Note that the callbacks have ended, and return the exception for the caller. */
+	@Nullable RuntimeException ended() {
+		RuntimeException termination = (this.terminable != null) ? this.terminable.ended() : null;
+		return (termination != null) ? termination : this.uncertainty;
 	}
 
 	// Locks

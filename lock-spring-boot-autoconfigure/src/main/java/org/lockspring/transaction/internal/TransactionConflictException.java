@@ -32,6 +32,14 @@ public final class TransactionConflictException extends CannotAcquireLockExcepti
 		return this.remedy;
 	}
 
+	/**
+	 * Return whether the library has found the conflict. Unlike after an error of the
+	 * database, the transaction is still open, and repeating the statement cannot help.
+	 */
+	public boolean isRefusal() {
+		return getCause() == null;
+	}
+
 	public TransactionConflictException withRemedy(String remedy) {
 		return new TransactionConflictException(this.problem, remedy, getCause());
 	}

@@ -1,5 +1,9 @@
 package org.lockspring.transaction.internal;
 
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.function.Function;
+
 import org.jspecify.annotations.Nullable;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
@@ -26,6 +30,14 @@ public interface TransactionGuard {
 	TransactionGuard forLease(Claimant claimant);
 
 	/**
+	 * Return this guard for a transaction that is known to have the claim already. No
+	 * older holder can have written {@linkplain Claimant#uncommittedSince since}.
+	 */
+	default TransactionGuard holding() {
+		return this;
+	}
+
+	/**
 	 * As {@link FencingGuard#claim}, and again after advice that may choose another
 	 * database.
 	 */
@@ -50,6 +62,15 @@ public interface TransactionGuard {
 	default @Nullable JointGuard jointly() {
 		return null;
 	}
+
+	/** As {@link FencingGuard#claimAfterRollback}. */
+	void claimAfterRollback(String resource, FencingToken token);
+
+	/**
+	 * As {@link FencingGuard#commitTrailingWrites}.
+	 * @param since returns {@link Claimant#uncommittedSince} for a resource
+	 */
+	boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens, Function<String, OptionalLong> since);
 
 	/** Return the wait for later transactions with the timeout of the current one. */
 	ClaimWait waitBeforeBegin();

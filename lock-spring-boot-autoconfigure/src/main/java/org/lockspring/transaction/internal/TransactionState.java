@@ -94,7 +94,7 @@ public final class TransactionState {
 	/**
 	 * Note that a transaction and its callbacks have ended.
 	 * @param outcome a status of {@link TransactionSynchronization}
-	 * @return its {@link Terminations#termination()}
+	 * @return its {@link Terminations#termination()}, or the exception of {@link #failAfterCommit}
 	 */
 	public Optional<RuntimeException> ended(TransactionExecution transaction, int outcome) {
 		return of(transaction).map((tracked) -> {
@@ -102,8 +102,13 @@ public final class TransactionState {
 			tracked.afterCompletion(outcome);
 			this.innermost = tracked.outer();
 			store();
-			return tracked.terminable();
-		}).map(TerminationState::ended);
+			return tracked.ended();
+		});
+	}
+
+	/** Let the commit of the innermost transaction throw, once its callbacks have run. */
+	public void failAfterCommit(RuntimeException uncertainty) {
+		Optional.ofNullable(innermost()).ifPresent((tracked) -> tracked.failAfterCommit(uncertainty));
 	}
 
 	private Optional<TrackedTransaction> of(TransactionExecution transaction) {

@@ -59,13 +59,14 @@ public record ClaimAdditions(List<String> rows, String assignments, String call,
 	/**
 	 * Return a statement that has the effect of {@link SqlText#FENCE_UPDATE} too. It
 	 * fails where that changes no row, because an insert's count cannot tell a refusal.
+	 * @param stamp from {@link InnoDbStamps}
 	 */
-	String claimOrFail() {
+	String claimOrFail(String stamp) {
 		String further = this.rows.isEmpty() ? "" : "resource IN (" + String.join(", ", this.rows) + ") OR ";
 		String owner = this.rows.isEmpty() ? ":owner" : "IF(resource = :resource, :owner, :mark)";
 		// The token comes first, because MySQL's assignments see the earlier ones
 		return statement(Stream.of(KEY_ROW), "token = IF(" + further + "(resource = :resource AND {fence_accepts}), "
-				+ ":token, " + REFUSAL + "), owner = " + owner + ", updated_at = {time}");
+				+ ":token, " + REFUSAL + "), owner = " + owner + ", updated_at = " + stamp);
 	}
 
 	/** Return a statement that only writes the further rows. */

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
@@ -26,19 +27,28 @@ import org.springframework.dao.QueryTimeoutException;
 
 /**
  * Makes {@linkplain FenceClaim claims} on the connections of one session.
+ *
+ * @param since as {@link org.lockspring.transaction.internal.Claimant#uncommittedSince},
+ * if its claims have to look for {@link OlderWrites}
  */
-public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions added) {
+public record FenceTable(JdbcSession session, OwnerColumn owners, InnoDbStamps stamps, ClaimAdditions added,
+		OptionalLong since) {
 
-	FenceTable(JdbcSession session, OwnerColumn owners) {
-		this(session, owners, ClaimAdditions.NONE);
+	FenceTable(JdbcSession session, OwnerColumn owners, InnoDbStamps stamps) {
+		this(session, owners, stamps, ClaimAdditions.NONE, OptionalLong.empty());
 	}
 
 	FenceTable withTimeout(Duration timeout) {
-		return new FenceTable(this.session.withTimeout(timeout), this.owners, this.added);
+		return new FenceTable(this.session.withTimeout(timeout), this.owners, this.stamps, this.added, this.since);
+	}
+
+	FenceTable after(OptionalLong firstClaim) {
+		return (firstClaim.isPresent() && OlderWrites.canBeFound(this.session))
+				? new FenceTable(this.session, this.owners, this.stamps, this.added, firstClaim) : this;
 	}
 
 	FenceTable with(ClaimAdditions further) {
-		return new FenceTable(this.session, this.owners, this.added.and(further));
+		return new FenceTable(this.session, this.owners, this.stamps, this.added.and(further), this.since);
 	}
 
 	FenceTable with(Map<String, ?> parameters) {
@@ -122,7 +132,10 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	 * newest claim
 	 */
 	void claimInTransaction(FenceClaim claim, boolean hasRead, boolean expired) {
-		if (hasRead && this.session.mayHaveStaleSnapshot()) {
+		// Before any statement, after which InnoDB could no longer tell
+		boolean compares = hasRead && this.session.mayHaveStaleSnapshot();
+		requireNoOlderWrites(claim);
+		if (compares) {
 			SnapshotComparison comparison = new SnapshotComparison(this.session, List.of(claim), () -> lockRow(claim),
 					() -> select("{fence_select}", claim));
 			SnapshotComparison.Rows newest = lockRow(claim);
@@ -135,8 +148,12 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 			claimAndCount(claim, false);
 		}
 		else {
-			claim(claim, false);
+			write(claim, false);
 		}
+	}
+
+	private void requireNoOlderWrites(FenceClaim claim) {
+		this.since.ifPresent((time) -> OlderWrites.requireNone(this, claim, time));
 	}
 
 	/**
@@ -185,6 +202,19 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	 * @param autoCommit whether each statement is a transaction
 	 */
 	void claim(FenceClaim claim, boolean autoCommit) {
+		if (autoCommit && this.since.isPresent()) {
+			// The row must stay locked between the check and the write
+			this.session.inTransaction(() -> {
+				claim(claim, false);
+				return true;
+			});
+			return;
+		}
+		requireNoOlderWrites(claim);
+		write(claim, autoCommit);
+	}
+
+	private void write(FenceClaim claim, boolean autoCommit) {
 		// After a refusal, this restores the additions, and finds the reason
 		if (!this.session.isInnoDb() || !claimAtOnce(claim)) {
 			claimAndCount(claim, autoCommit);
@@ -194,7 +224,7 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	private boolean claimAtOnce(FenceClaim claim) {
 		this.session.verifyServer();
 		try {
-			this.session.update(this.added.claimOrFail(), row(claim));
+			this.session.update(this.added.claimOrFail(stamp()), row(claim));
 			return true;
 		}
 		catch (DataIntegrityViolationException ex) {
@@ -215,7 +245,7 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 	private boolean insertAndUpdate(FenceClaim claim, Map<String, ?> row, boolean autoCommit) {
 		// An UPDATE without a row could lock a gap, and block the INSERT of others
 		if ((autoCommit || !this.session.dialect().has(SqlTrait.LOCKS_GAPS))
-				&& this.session.update("{fence_update}", row) > 0) {
+				&& update(row)) {
 			return true;
 		}
 		if (this.session.dialect().has(SqlTrait.LOCKS_GAPS) && DriverSetting.REPLAY.isIn(this.session.url())) {
@@ -224,7 +254,16 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 		else {
 			this.session.insertUnlessPresent(this.added.insert(), row);
 		}
-		return this.session.update("{fence_update}", row) > 0;
+		return update(row);
+	}
+
+	private boolean update(Map<String, ?> row) {
+		return this.session.update(this.session.dialect().text(SqlText.FENCE_UPDATE).replace("{time}", stamp()), row) > 0;
+	}
+
+	/** Return the expression for the time of a claim that changes its row. */
+	String stamp() {
+		return this.stamps.expression(this.session);
 	}
 
 	private void insertOrFail(FenceClaim claim, Map<String, ?> row) {
@@ -237,7 +276,7 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, ClaimAdditions
 		}
 	}
 
-	private Map<String, ?> row(FenceClaim claim) {
+	Map<String, ?> row(FenceClaim claim) {
 		Map<String, Object> row = claim.parameters(this.owners.width(this.session));
 		if (!this.added.parameters().isEmpty()) {
 			row = new HashMap<>(row);

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -33,6 +34,7 @@ import org.lockspring.sql.internal.BlockedLocks;
 import org.lockspring.sql.internal.FenceClaim;
 import org.lockspring.transaction.internal.ClaimWait;
 import org.lockspring.transaction.internal.Claimant;
+import org.lockspring.transaction.internal.TransactionConflictException;
 
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.dao.DataAccessException;
@@ -59,6 +61,8 @@ public final class JdbcClaims {
 	private final Reporter reporter;
 
 	private final OwnerColumn owners = new OwnerColumn("lock_fence");
+
+	private final InnoDbStamps stamps = new InnoDbStamps();
 
 	private final SingletonSupplier<FenceTable> table;
 
@@ -105,12 +109,13 @@ public final class JdbcClaims {
 	/**
 	 * Claim outside of the thread's transaction.
 	 * @param connected whether the thread has a connection
+	 * @param since as {@link FenceTable#since}, like that of the following methods
 	 */
-	public void claimAndCommit(FenceClaim claim, boolean connected, ClaimStatements statements) {
+	public void claimAndCommit(FenceClaim claim, boolean connected, ClaimStatements statements, OptionalLong since) {
 		try {
 			// A second connection for each caller could exhaust the pool
 			if (connected && table().session().withConnection(Connection::getAutoCommit)) {
-				this.autoCommit.retry(() -> claimAndCommit(table(), claim, statements));
+				this.autoCommit.retry(() -> claimAndCommit(table().after(since), claim, statements));
 			}
 			else {
 				this.blocked.await(claim, timeout(), isBlocked(claim, statements));
@@ -118,13 +123,16 @@ public final class JdbcClaims {
 					if (isForeign(session)) {
 						this.reporter.report(ForeignTransactions.surrounds(claim.resource()));
 					}
-					return claimAndCommit(table(session), claim, statements);
+					return claimAndCommit(table(session).after(since), claim, statements);
 				});
 			}
 			this.blocked.claimed(claim);
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
 			throw blocked(List.of(claim), ex, null);
+		}
+		catch (TransactionConflictException ex) {
+			throw ex.isRefusal() ? ex : timedOut(List.of(claim), ex, remedy(table(), claim, ex));
 		}
 		catch (DataAccessException ex) {
 			throw LockFailure.isConcurrent(ex) ? timedOut(List.of(claim), ex, remedy(table(), claim, ex))
@@ -144,15 +152,15 @@ public final class JdbcClaims {
 	}
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimInTransaction}. */
-	public void claimInTransaction(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
-		watch(List.of(claim), () -> statements.claimInTransaction(table(), claim, hasRead, timeoutInTransaction()));
+	public void claimInTransaction(FenceClaim claim, boolean hasRead, ClaimStatements statements, OptionalLong since) {
+		watch(List.of(claim), () -> statements.claimInTransaction(table().after(since), claim, hasRead, timeoutInTransaction()));
 		this.blocked.claimed(claim);
 	}
 
 	/** The same for a claim that other transactions may borrow. */
-	public Witness claimWithWitness(FenceClaim claim, boolean hasRead, ClaimStatements statements) {
+	public Witness claimWithWitness(FenceClaim claim, boolean hasRead, ClaimStatements statements, OptionalLong since) {
 		Witness witness = witnessed(claim, (table) -> {
-			statements.claimInTransaction(table, claim, hasRead, timeoutInTransaction());
+			statements.claimInTransaction(table.after(since), claim, hasRead, timeoutInTransaction());
 			return true;
 		});
 		this.blocked.claimed(claim);
@@ -226,10 +234,10 @@ public final class JdbcClaims {
 	}
 
 	/** Repeat or restore a claim, or record a commit, in some open transaction. */
-	public void claimOn(DataSource transaction, FenceClaim claim) {
+	public void claimOn(DataSource transaction, FenceClaim claim, OptionalLong since) {
 		FenceTable found = transaction.equals(this.dataSource) ? table() : table(transaction);
 		try {
-			use(found, () -> found.claim(claim, false));
+			use(found, () -> found.after(since).claim(claim, false));
 		}
 		catch (QueryTimeoutException | RowBlockedException ex) {
 			throw timedOut(List.of(claim), ex, remedy(found, claim, ex));
@@ -270,7 +278,7 @@ public final class JdbcClaims {
 	}
 
 	private FenceTable table(JdbcSession session) {
-		return new FenceTable(session, this.owners);
+		return new FenceTable(session, this.owners, this.stamps);
 	}
 
 	public void use(FenceTable table, Runnable statements) {

@@ -5,19 +5,24 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.internal.InnerCommits;
 import org.lockspring.internal.RequestCommits;
+import org.lockspring.jdbc.internal.ConnectionHistory;
 import org.lockspring.jdbc.internal.JdbcSession;
+import org.lockspring.jdbc.internal.LostTransactions;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.Routing;
 import org.lockspring.jdbc.internal.TableKind;
@@ -37,6 +42,7 @@ import org.lockspring.transaction.internal.TransactionReports;
 import org.lockspring.transaction.internal.TransactionState;
 
 import org.springframework.core.InfrastructureProxy;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -69,6 +75,12 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	/** Plain, unless this object is {@linkplain #forLease for one lease}. */
 	private final ClaimStatements statements;
 
+	/** {@code null} unless this object is for one lease. */
+	private final @Nullable Claimant claimant;
+
+	/** Whether the thread's transaction is known to have the claim already. */
+	private final boolean holding;
+
 	/**
 	 * Create a guard.
 	 * @param storing receives the key of each row that must be deleted one day
@@ -82,10 +94,12 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		this.storing = storing;
 		this.sent = false;
 		this.statements = ClaimStatements.PLAIN;
-		this.senders = new JdbcGuard(this, true, this.statements);
+		this.claimant = null;
+		this.holding = false;
+		this.senders = new JdbcGuard(this, true, this.statements, null, false);
 	}
 
-	private JdbcGuard(JdbcGuard local, boolean sent, ClaimStatements statements) {
+	private JdbcGuard(JdbcGuard local, boolean sent, ClaimStatements statements, @Nullable Claimant claimant, boolean holding) {
 		this.dataSource = local.dataSource;
 		this.tables = local.tables;
 		this.namespace = local.namespace;
@@ -93,6 +107,8 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		this.storing = local.storing;
 		this.sent = sent;
 		this.statements = statements;
+		this.claimant = claimant;
+		this.holding = holding;
 		this.senders = sent ? this : local.senders;
 	}
 
@@ -103,9 +119,22 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	@Override
 	public TransactionGuard forLease(Claimant claimant) {
-		return this.claims.stale()
-			.map((stale) -> new JdbcGuard(this, this.sent, stale.claimsOf(claimant)))
-			.orElse(this);
+		return new JdbcGuard(this, this.sent,
+				this.claims.stale().map((stale) -> stale.claimsOf(claimant)).orElse(ClaimStatements.PLAIN), claimant, false);
+	}
+
+	@Override
+	public TransactionGuard holding() {
+		return new JdbcGuard(this, this.sent, this.statements, this.claimant, true);
+	}
+
+	/** Return the time since which the next claim looks for {@link OlderWrites}. */
+	private OptionalLong since() {
+		return this.holding ? OptionalLong.empty() : since(this.claimant);
+	}
+
+	private static OptionalLong since(@Nullable Claimant claimant) {
+		return (claimant != null) ? claimant.uncommittedSince() : OptionalLong.empty();
 	}
 
 	@Override
@@ -122,7 +151,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	public void claim(String resource, FencingToken token, Admission admission) {
 		if (joinsCurrentTransaction()) {
 			compareSnapshot();
-			this.claims.claimInTransaction(begin(resource, token), false, this.statements);
+			this.claims.claimInTransaction(begin(resource, token), false, this.statements, since());
 			return;
 		}
 		boolean connected = TransactionSynchronizationManager.getResource(this.dataSource) instanceof ConnectionHolder;
@@ -140,7 +169,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 				return;
 			}
 		}
-		this.claims.claimAndCommit(begin(resource, token), connected, this.statements);
+		this.claims.claimAndCommit(begin(resource, token), connected, this.statements, since());
 	}
 
 	/**
@@ -184,14 +213,14 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	@Override
 	public OpenClaim openClaim(String resource, FencingToken token, boolean hasRead) {
-		return openClaim(resource, token,
-				this.claims.claimWithWitness(begin(resource, token), hasRead, this.statements));
+		return openClaim(resource, token, this.claimant,
+				this.claims.claimWithWitness(begin(resource, token), hasRead, this.statements, since()));
 	}
 
 	@Override
 	public @Nullable OpenClaim claimAndCheckCommits(String resource, FencingToken token) {
 		Witness witness = this.claims.claimAndCheck(begin(resource, token), this.statements);
-		return (witness != null) ? openClaim(resource, token, witness) : null;
+		return (witness != null) ? openClaim(resource, token, this.claimant, witness) : null;
 	}
 
 	@Override
@@ -205,13 +234,14 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		return (resource, token, lease) -> this.claims.awaitBeforeBegin(describe(resource, token), timeout, lease);
 	}
 
-	private OpenClaim openClaim(String resource, FencingToken token, Witness witness) {
+	private OpenClaim openClaim(String resource, FencingToken token, @Nullable Claimant claimant, Witness witness) {
 		JdbcSession session = this.claims.table().session();
 		// A claim that has put off its comparison leaves the token to its repetition
 		boolean unwritten = session.withConnection(Snapshots::of).filter(Snapshots::hasPendingCheck).isPresent();
-		WitnessedClaim open = new WitnessedClaim(OpenTransaction.connection(this.dataSource), witness, session,
-				(connection) -> this.claims.claimOn(connection, begin(resource, token)),
-				unwritten ? null : OpenTransaction.mark(this.dataSource));
+		Connection own = OpenTransaction.connection(this.dataSource);
+		WitnessedClaim open = new WitnessedClaim(own, witness, session,
+				(connection) -> this.claims.claimOn(connection, begin(resource, token), since(claimant)),
+				unwritten ? null : OpenTransaction.mark(this.dataSource), ConnectionHistory.watchSetbacks(own));
 		return this.claims.stale().map((stale) -> stale.terminable(open, describe(resource, token))).orElse(open);
 	}
 
@@ -223,6 +253,23 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	@Override
 	public void claimAfterRollback(String resource, FencingToken token) {
+		try {
+			claimOnSameConnection(resource, token);
+		}
+		catch (DataAccessException | LockUnavailableException ex) {
+			// A holder that has been taken over would wait for its successor
+			if (!isDisconnected(ex) || this.claimant == null || !this.claimant.isConfirmed()) {
+				throw ex;
+			}
+			this.claims.claimAndCommit(begin(resource, token), false, this.statements, since());
+		}
+	}
+
+	private boolean isDisconnected(RuntimeException error) {
+		return LostTransactions.isDisconnection(error) || OpenTransaction.isClosed(this.dataSource);
+	}
+
+	private void claimOnSameConnection(String resource, FencingToken token) {
 		if (!OpenTransaction.hasCompleted(this.dataSource) || withConnection(Connection::getAutoCommit)) {
 			claim(resource, token);
 			return;
@@ -232,7 +279,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 			try {
 				// The data source would apply the timeout of the completed transaction
 				this.claims.claimOn(new SingleConnectionDataSource(OpenTransaction.connection(this.dataSource), true),
-						begin(resource, token));
+						begin(resource, token), since());
 				connection.commit();
 				return true;
 			}
@@ -250,13 +297,13 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	/** Claim in the open transaction of a connection. */
 	void claimOn(Connection connection, String resource, FencingToken token) {
-		this.claims.claimOn(new SingleConnectionDataSource(connection, true), begin(resource, token));
+		this.claims.claimOn(new SingleConnectionDataSource(connection, true), begin(resource, token), since());
 	}
 
 	@Override
 	public void recordCommit(String resource, FencingToken token) {
 		// The main row has checked the origin of the token
-		this.claims.claimOn(this.dataSource, this.senders.begin(InnerCommits.of(resource), token));
+		this.claims.claimOn(this.dataSource, this.senders.begin(InnerCommits.of(resource), token), OptionalLong.empty());
 	}
 
 	@Override
@@ -275,8 +322,13 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	@Override
 	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens) {
+		return commitTrailingWrites(tokens, (resource) -> OptionalLong.empty());
+	}
+
+	@Override
+	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens, Function<String, OptionalLong> since) {
 		return TrailingWrites.commit(this.dataSource, this.tables, tokens.isEmpty() ? null : (transaction) -> tokens
-			.forEach((resource, token) -> this.claims.claimOn(transaction, begin(resource, token))));
+			.forEach((resource, token) -> this.claims.claimOn(transaction, begin(resource, token), since.apply(resource))));
 	}
 
 	/**
@@ -366,7 +418,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		public List<OpenClaim> openClaims(List<Member> members, boolean hasRead) {
 			Witness witness = JdbcGuard.this.claims.claimJointly(beginAll(members), claimants(members), hasRead);
 			return (witness == null) ? List.of()
-					: members.stream().map((member) -> openClaim(member.resource(), member.token(), witness)).toList();
+					: members.stream().map((member) -> openClaim(member.resource(), member.token(), member.claimant(), witness)).toList();
 		}
 
 		@Override

@@ -114,7 +114,7 @@ public record JointTable(FenceTable table, List<FenceClaim> claims, Map<FenceCla
 		try {
 			insert("token = IF(" + (hasFurtherRows() ? "resource IN (:further) OR " : "") + "("
 					+ accepts("VALUES(token)", "VALUES(owner)") + "), VALUES(token), " + ClaimAdditions.REFUSAL
-					+ "), owner = VALUES(owner), updated_at = {time}");
+					+ "), owner = VALUES(owner), updated_at = " + this.table.stamp());
 			return true;
 		}
 		catch (DataIntegrityViolationException ex) {

@@ -1,5 +1,6 @@
 package org.lockspring.jdbc.internal.fence;
 
+import java.sql.Connection;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -12,7 +13,6 @@ import org.lockspring.transaction.internal.BorrowedClaim;
 import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.LoanChecks;
-import org.lockspring.transaction.internal.OpenClaim;
 
 import org.springframework.dao.DataAccessException;
 
@@ -24,7 +24,7 @@ import org.springframework.dao.DataAccessException;
  */
 record MarkedClaim(WitnessedClaim open, FenceClaim claim, MarkedTransaction transaction,
 		Supplier<Optional<MarkedTransaction>> current, BooleanSupplier sameDatabase,
-		TerminationRights rights) implements OpenClaim {
+		TerminationRights rights) implements JdbcOpenClaim {
 
 	@Override
 	public void repeat() {
@@ -39,6 +39,21 @@ record MarkedClaim(WitnessedClaim open, FenceClaim claim, MarkedTransaction tran
 	@Override
 	public ClaimStatus status(BooleanSupplier confirmed) {
 		return this.open.status(confirmed);
+	}
+
+	@Override
+	public boolean hasHadSetback() {
+		return this.open.hasHadSetback();
+	}
+
+	@Override
+	public ClaimStatus statusAfterCommit(BooleanSupplier confirmed) {
+		return this.open.statusAfterCommit(confirmed);
+	}
+
+	@Override
+	public ClaimStatus statusAfterCommit(Connection committed, BooleanSupplier confirmed) {
+		return this.open.statusAfterCommit(committed, confirmed);
 	}
 
 	@Override

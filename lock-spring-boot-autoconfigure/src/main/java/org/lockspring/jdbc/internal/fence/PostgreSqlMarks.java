@@ -54,7 +54,7 @@ final class PostgreSqlMarks implements MarkStatements {
 			INSERT INTO lock_fence (resource, token, owner, namespace, updated_at)
 			SELECT :resource, :token, :owner, :namespace, {time} WHERE %s
 			ON CONFLICT (resource) DO UPDATE
-			SET token = excluded.token, owner = excluded.owner, updated_at = excluded.updated_at
+			SET token = excluded.token, owner = excluded.owner, updated_at = CLOCK_TIMESTAMP()
 			WHERE {fence_accepts}""".formatted(MARK);
 
 	private static final String CLAIM_AND_CHECK = CLAIM + " AND (NOT ({may_scan}) OR NOT EXISTS "
@@ -125,13 +125,13 @@ final class PostgreSqlMarks implements MarkStatements {
 	@Override
 	public boolean tryClaim(FenceTable table, Mark mark, Consumer<FenceTable> claim) {
 		Map<String, ?> parameters = parameters(mark);
-		if (table.with(parameters).upsert(CLAIM, mark.claim())) {
+		if (table.since().isEmpty() && table.with(parameters).upsert(CLAIM, mark.claim())) {
 			return true;
 		}
 		if (table.session().query("SELECT 1 WHERE " + MARK + " FOR SHARE", parameters).isEmpty()) {
 			return false;
 		}
-		claim.accept(table); // explains a refusal
+		claim.accept(table); // looks for older writes, or explains a refusal
 		return true;
 	}
 

@@ -13,7 +13,8 @@ import org.lockspring.jdbc.internal.ConnectionLocks;
 import org.lockspring.jdbc.internal.JdbcSession;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.transaction.internal.ClaimStatus;
-import org.lockspring.transaction.internal.OpenClaim;
+
+import org.springframework.jdbc.datasource.ConnectionProxy;
 
 /**
  * The claim of an open JDBC transaction.
@@ -22,9 +23,10 @@ import org.lockspring.transaction.internal.OpenClaim;
  * @param session runs statements in the transaction of the calling thread
  * @param repetition sends the claim through a data source
  * @param mark the end of the claim in the history of its connection, if that is known
+ * @param setbacks answers {@link #hasHadSetback}
  */
 public record WitnessedClaim(Connection connection, Witness witness, JdbcSession session,
-		Consumer<DataSource> repetition, ConnectionHistory.@Nullable Mark mark) implements OpenClaim {
+		Consumer<DataSource> repetition, ConnectionHistory.@Nullable Mark mark, BooleanSupplier setbacks) implements JdbcOpenClaim {
 
 	@Override
 	public void repeat() {
@@ -45,6 +47,36 @@ public record WitnessedClaim(Connection connection, Witness witness, JdbcSession
 	@Override
 	public ClaimStatus status(BooleanSupplier confirmed) {
 		return this.witness.ask(this.session, confirmed);
+	}
+
+	@Override
+	public boolean hasHadSetback() {
+		return this.setbacks.getAsBoolean();
+	}
+
+	@Override
+	public ClaimStatus statusAfterCommit(BooleanSupplier confirmed) {
+		// The template's proxy would apply the timeout of the completed transaction
+		return this.witness.equals(Witness.NONE) ? ClaimStatus.NONE : this.session
+			.withConnection((proxy) -> statusAfterCommit(((ConnectionProxy) proxy).getTargetConnection(), confirmed));
+	}
+
+	@Override
+	public ClaimStatus statusAfterCommit(Connection committed, BooleanSupplier confirmed) {
+		return BorrowedConnection.call(committed, this.session.database(), (after) -> {
+			try {
+				return this.witness.ask(after, confirmed);
+			}
+			finally {
+				// The test must leave neither a lock nor a snapshot to the callbacks
+				after.withConnection((connection) -> {
+					if (!connection.getAutoCommit()) {
+						connection.commit();
+					}
+					return true;
+				});
+			}
+		});
 	}
 
 	@Override

@@ -2,6 +2,7 @@ package org.lockspring.jdbc.internal.fence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -31,6 +32,7 @@ import org.lockspring.sql.internal.SqlEffect;
 import org.lockspring.sql.internal.SqlKind;
 import org.lockspring.transaction.internal.TransactionGuard;
 import org.lockspring.transaction.internal.TransactionState;
+import org.lockspring.transaction.internal.fence.BorrowedCommits;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.jdbc.UncategorizedSQLException;
@@ -109,18 +111,25 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	@Override
-	public void claimBeforeCommit(Connection connection, List<ManagedLease> leases) {
+	public List<ManagedLease> claimBeforeCommit(Connection connection, List<ManagedLease> leases) {
 		// In the order of all other transactions
 		List<ManagedLease> sorted = leases.stream().sorted(Comparator.comparing(LockLease::name)).toList();
-		sorted.forEach((lease) -> claim(connection, lease));
+		List<ManagedLease> covered = new ArrayList<>(0);
+		for (ManagedLease lease : sorted) {
+			if (claimOrBorrow(connection, lease)) {
+				covered.add(lease);
+			}
+		}
 		sorted.forEach((lease) -> lease.committed(false));
+		return covered;
 	}
 
-	private void claim(Connection connection, ManagedLease lease) {
+	/** Return whether the claim of another transaction covers the commit. */
+	private boolean claimOrBorrow(Connection connection, ManagedLease lease) {
 		FencingGuard guard = findGuard(lease).orElse(null);
 		if (guard == null) {
 			report(ForeignTransactions.writesUnder(lease));
-			return;
+			return false;
 		}
 		lease.useToken();
 		try {
@@ -129,10 +138,14 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 				throw new LockLostException("Lock %s was lost before its writes were committed"
 					.formatted(LockRequest.describe(lease.key())));
 			}
-			if (!this.fence.isCoveredByAnother(guard, lease, isBound(connection))) {
-				((JdbcGuard) TransactionGuard.of(guard)).claimOn(connection, lease.name(),
-						Objects.requireNonNull(lease.comparedToken()));
+			BorrowedCommits commits = this.fence.commitsByHand(guard, lease);
+			boolean current = isBound(connection);
+			if (commits.isCoveredByAnother(current)) {
+				return true;
 			}
+			((JdbcGuard) commits.guard(current)).claimOn(connection, lease.name(),
+					Objects.requireNonNull(lease.comparedToken()));
+			return false;
 		}
 		catch (RuntimeException ex) {
 			noteRefusal(lease);
@@ -145,7 +158,13 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 
 	@Override
 	public boolean isCoveredByOuter(ManagedLease lease) {
-		return findGuard(lease).filter((guard) -> this.fence.isCoveredByOuter(guard, lease)).isPresent();
+		return findGuard(lease).filter((guard) -> this.fence.commitsByHand(guard, lease).isCoveredByOuter()).isPresent();
+	}
+
+	@Override
+	public void confirmCovered(Connection committed, ManagedLease lease) {
+		findGuard(lease).ifPresent((guard) -> this.fence.commitsByHand(guard, lease)
+			.confirm((claim, confirmed) -> ((JdbcOpenClaim) claim).statusAfterCommit(committed, confirmed)));
 	}
 
 	private Optional<FencingGuard> findGuard(ManagedLease lease) {

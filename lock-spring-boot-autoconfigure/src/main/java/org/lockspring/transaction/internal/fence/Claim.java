@@ -1,21 +1,19 @@
 package org.lockspring.transaction.internal.fence;
 
+import java.util.Optional;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ManagedLease;
 import org.lockspring.transaction.internal.JointGuard;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TransactionConflictException;
 import org.lockspring.transaction.internal.TransactionGuard;
-
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * The claim of one transaction at one guard. It belongs to the transaction's thread, and
@@ -29,14 +27,15 @@ import org.springframework.core.task.SimpleAsyncTaskExecutor;
  * A borrower that begins before the token is committed can commit only if the claim that
  * it began under has lasted: until now, or until its lender's commit.
  * <p>
+ * Until then, an older holder can commit whenever no claim is in force. So each further
+ * claim {@linkplain org.lockspring.transaction.internal.Claimant#uncommittedSince looks
+ * for such a commit}, unless it only repeats one that nothing has put in doubt.
+ * <p>
  * {@link #runChecks} shows the checks before a commit in their order, and the
  * {@link ClaimPlan} which of them run. The owners of several keys may share their
  * requests in a {@link JointClaim}.
  */
 final class Claim {
-
-	/** Repeats a claim on the connection of another thread. */
-	private static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final ClaimKey key;
 
@@ -70,15 +69,15 @@ final class Claim {
 	/** Whether the loan has passed all checks. */
 	private boolean loanSecured;
 
-	Claim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ClaimPlan plan, LeaseClaimant claimant,
+	Claim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ClaimPlan plan, ManagedLease lease,
 			CommittedTokens tokens) {
 		this.key = key;
 		this.openClaims = openClaims;
 		this.plan = plan;
-		this.claimant = claimant;
+		this.claimant = new LeaseClaimant(lease, () -> tokens.uncommittedSince(lease, key.guard()));
 		this.tokens = tokens;
-		this.guard = claimant.at(key.guard());
-		this.own = new SharedClaim(key, openClaims, claimant.lease(), plan);
+		this.guard = this.claimant.at(key.guard());
+		this.own = new SharedClaim(key, openClaims, lease, plan);
 	}
 
 	ClaimKey key() {
@@ -99,7 +98,7 @@ final class Claim {
 
 	/** Return {@code null} if this claim is borrowed, or has to be sent by itself. */
 	@Nullable JointGuard jointGuard() {
-		return this.openClaims.containsKey(this.key) ? null : this.guard.jointly();
+		return (this.openClaims.containsKey(this.key) || this.claimant.uncommittedSince().isPresent()) ? null : this.guard.jointly();
 	}
 
 	/**
@@ -166,12 +165,20 @@ final class Claim {
 	/** Claim again, before the next critical section of the transaction reads data. */
 	void makeAgain() {
 		if (isOwner()) {
-			send(() -> claim(true));
+			send(() -> repeating().openClaim(this.key.resource(), this.key.token(), true));
 			if (this.own.tenure().isBroken()) {
 				this.own.renewTenure();
 				watchSavepoints();
 			}
 		}
+	}
+
+	private TransactionGuard repeating() {
+		return isInDoubt() ? this.guard : this.guard.holding();
+	}
+
+	boolean isInDoubt() {
+		return this.own.isInDoubt();
 	}
 
 	/** Called for a claim that is not the first statement of its transaction. */
@@ -190,7 +197,19 @@ final class Claim {
 		if (!this.loanSecured && !(this.joint != null && this.joint.secure(this))) {
 			runChecks();
 			this.loanSecured = this.loan != null;
+			commitsUnder().ifPresent((secured) -> secured.lender().serveCommit());
 		}
+	}
+
+	/** Return the loan under which another transaction than its lender's commits. */
+	private Optional<Loan> commitsUnder() {
+		return Optional.ofNullable(this.loanSecured ? this.loan : null)
+			.filter((secured) -> !secured.lender().hasTransactionOf(this.own));
+	}
+
+	/** After the commit and before {@link #end}, as {@link Loan#hasLasted}. */
+	boolean hasLasted() {
+		return commitsUnder().map((secured) -> secured.hasLasted(OpenClaim::statusAfterCommit)).orElse(true);
 	}
 
 	private void runChecks() {
@@ -199,7 +218,7 @@ final class Claim {
 			// First, because a borrower's repetition may still find the connection lost
 			close();
 			if (needsRepetition()) {
-				this.guard.claim(this.key.resource(), this.key.token(), Admission.PLAIN);
+				repeating().claim(this.key.resource(), this.key.token(), Admission.PLAIN);
 			}
 		}
 		else if (!borrow((offered) -> offered.checks().secure())) {
@@ -260,20 +279,8 @@ final class Claim {
 	}
 
 	private Loan loanOf(SharedClaim other) {
-		return other.hasTransactionOf(this.own) ? Loan.inSameTransaction(other, REPETITIONS)
-				: Loan.of(other, this.claimant, REPETITIONS);
-	}
-
-	/** Return whether an open claim protects writes that belong to no transaction. */
-	static boolean coversTrailingWrites(@Nullable SharedClaim open) {
-		try {
-			return open != null && open.isLendable()
-					&& Loan.of(open, new LeaseClaimant(open.lease()), REPETITIONS).checks().coversTrailingWrites();
-		}
-		catch (StaleFencingTokenException | LockUnavailableException ex) {
-			// The writes need their own claim, whose failure rolls them back
-			return false;
-		}
+		return other.hasTransactionOf(this.own) ? Loan.inSameTransaction(other, Loan.REPETITIONS)
+				: Loan.of(other, this.claimant, Loan.REPETITIONS);
 	}
 
 	private OpenClaim claim(boolean comparesSnapshot) {
@@ -284,7 +291,10 @@ final class Claim {
 	private void send(Supplier<OpenClaim> request) {
 		this.owner = true;
 		try {
-			this.own.accept(request.get());
+			long sent = System.nanoTime();
+			OpenClaim claim = request.get();
+			this.tokens.claimed(this.claimant.lease(), this.key.guard(), sent);
+			this.own.accept(claim);
 		}
 		catch (StaleFencingTokenException ex) {
 			this.own.refuse(ex);
@@ -322,15 +332,26 @@ final class Claim {
 	 * @param continues whether the critical section goes on after the transaction
 	 */
 	void restore(boolean continues) {
-		if (isOwner() && !this.own.wasRefused() && (hasInnerCommit() || continues)) {
-			this.key.guard().claimAfterRollback(this.key.resource(), this.key.token());
+		// Only a change of the row shows a borrower's commit to a caller with an older
+		// snapshot. After a loss, the claim would only wait for the successor
+		boolean lent = this.own.hasServedCommit() && isValid();
+		if (isOwner() && !this.own.wasRefused() && (hasInnerCommit() || lent || continues)) {
+			this.guard.claimAfterRollback(this.key.resource(), this.key.token());
 			this.tokens.add(this.claimant.lease(), this.key.guard());
 		}
 	}
 
+	/**
+	 * Return whether a commit may have been a rollback. PostgreSQL does not tell that for
+	 * an aborted transaction, and only a repetition would have found out.
+	 */
+	boolean mayHaveRolledBack() {
+		return isOwner() && !this.plan.repeatsClaim() && isInDoubt();
+	}
+
 	/** Called when the transaction has ended, or gives the claim up. */
 	void end(boolean committed) {
-		if (committed && isOwner() && !this.own.wasRefused()) {
+		if (committed && isOwner() && !this.own.wasRefused() && !mayHaveRolledBack()) {
 			this.tokens.add(this.claimant.lease(), this.key.guard());
 		}
 		this.own.tenure().end(committed);

@@ -1,8 +1,8 @@
 package org.lockspring.transaction.internal.fence;
 
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.OptionalLong;
 import java.util.WeakHashMap;
 
 import org.lockspring.fencing.FencingGuard;
@@ -10,18 +10,36 @@ import org.lockspring.internal.ManagedLease;
 
 /**
  * The guards at which the token of an acquisition is known to be committed, so that no
- * rollback lets an older holder in. Thread-safe.
+ * rollback lets an older holder in, and since when the others have known it. Thread-safe.
  */
 final class CommittedTokens {
 
-	private final Map<ManagedLease, Set<FencingGuard>> guards = new WeakHashMap<>();
+	/** Has the time of the first claim, or none once the token is committed. */
+	private final Map<ManagedLease, Map<FencingGuard, OptionalLong>> guards = new WeakHashMap<>();
+
+	/**
+	 * Note a claim in an open transaction.
+	 * @param sent the {@link System#nanoTime} before its request
+	 */
+	synchronized void claimed(ManagedLease lease, FencingGuard guard, long sent) {
+		of(lease).putIfAbsent(guard, OptionalLong.of(sent));
+	}
 
 	synchronized void add(ManagedLease lease, FencingGuard guard) {
-		this.guards.computeIfAbsent(lease.acquisition(), (absent) -> new HashSet<>(2)).add(guard);
+		of(lease).put(guard, OptionalLong.empty());
 	}
 
 	synchronized boolean contains(ManagedLease lease, FencingGuard guard) {
-		return this.guards.getOrDefault(lease.acquisition(), Set.of()).contains(guard);
+		return OptionalLong.empty().equals(of(lease).get(guard));
+	}
+
+	/** As {@link org.lockspring.transaction.internal.Claimant#uncommittedSince}. */
+	synchronized OptionalLong uncommittedSince(ManagedLease lease, FencingGuard guard) {
+		return of(lease).getOrDefault(guard, OptionalLong.empty());
+	}
+
+	private Map<FencingGuard, OptionalLong> of(ManagedLease lease) {
+		return this.guards.computeIfAbsent(lease.acquisition(), (absent) -> new HashMap<>(2));
 	}
 
 }

@@ -1,5 +1,8 @@
 package org.lockspring.transaction.internal.fence;
 
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+
 import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
@@ -12,11 +15,17 @@ import org.lockspring.transaction.internal.TransactionGuard;
  * A lease as the guards of one transaction see it.
  *
  * @param commitsBefore the lease's commits before that transaction
+ * @param since answers {@link #uncommittedSince}
  */
-record LeaseClaimant(ManagedLease lease, long commitsBefore) implements Claimant {
+record LeaseClaimant(ManagedLease lease, long commitsBefore, Supplier<OptionalLong> since) implements Claimant {
 
+	/** Create a claimant whose claims follow no other one. */
 	LeaseClaimant(ManagedLease lease) {
-		this(lease, lease.commits());
+		this(lease, OptionalLong::empty);
+	}
+
+	LeaseClaimant(ManagedLease lease, Supplier<OptionalLong> since) {
+		this(lease, lease.commits(), since);
 	}
 
 	/** Return the guard that takes the claims of this lease. */
@@ -33,6 +42,11 @@ record LeaseClaimant(ManagedLease lease, long commitsBefore) implements Claimant
 	@Override
 	public boolean isConfirmed() {
 		return isValid() && this.lease.isConfirmed();
+	}
+
+	@Override
+	public OptionalLong uncommittedSince() {
+		return this.since.get();
 	}
 
 	@Override

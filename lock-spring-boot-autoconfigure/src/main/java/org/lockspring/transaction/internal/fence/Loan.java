@@ -5,9 +5,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.StaleFencingTokenException;
@@ -18,6 +21,9 @@ import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.Claimant;
 import org.lockspring.transaction.internal.LoanChecks;
 import org.lockspring.transaction.internal.OpenClaim;
+import org.lockspring.transaction.internal.TransactionConflictException;
+
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
@@ -35,11 +41,16 @@ import org.lockspring.transaction.internal.OpenClaim;
  */
 final class Loan implements BorrowedClaim {
 
+	private static final Log logger = LogFactory.getLog(Loan.class);
+
 	/** How long to wait for the connection of another thread. */
 	private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
 	/** After this time, that connection counts as busy. */
 	private static final Duration BUSY = Duration.ofMillis(50);
+
+	/** Repeats a claim on the connection of another thread. */
+	static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final SharedClaim lender;
 
@@ -197,6 +208,10 @@ final class Loan implements BorrowedClaim {
 			if (ex.getCause() instanceof StaleFencingTokenException stale) {
 				throw stale;
 			}
+			if (ex.getCause() instanceof TransactionConflictException conflict && conflict.isRefusal()) {
+				this.lender.tenure().end(false);
+				throw conflict;
+			}
 			if (ex.getCause() instanceof TimeoutException) {
 				throw new LockUnavailableException(("A transaction of thread '%s' is open under the same lock, and its "
 						+ "connection was busy for %d s. Perhaps it waits for a row that this transaction has changed. "
@@ -205,6 +220,23 @@ final class Loan implements BorrowedClaim {
 			}
 			// An error has ended the owner's transaction, and thus the claim
 			return false;
+		}
+	}
+
+	/**
+	 * Test the claim again after the borrower's commit. The owner's connection may have
+	 * broken since the last check, so that a successor has read before that commit.
+	 * @param witness tests the owner's claim on the connection that has committed
+	 * @return whether the database or the store rules that out
+	 */
+	boolean hasLasted(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
+		try {
+			ClaimStatus status = witness.apply(this.lender.claim(), lease()::isConfirmed);
+			return status == ClaimStatus.HELD || lease().isConfirmed() || (pin() && verify(status));
+		}
+		catch (RuntimeException ex) {
+			logger.debug("A borrowed claim cannot be tested after the commit", ex);
+			return lease().isConfirmed();
 		}
 	}
 

@@ -72,6 +72,9 @@ final class SharedClaim {
 	/** Set by any transaction of another thread that finds the claim. */
 	private volatile boolean crossesThreads;
 
+	/** Set by any other transaction that is about to commit under the claim. */
+	private volatile boolean servedCommit;
+
 	/** Create the claim of the thread's transaction, which others do not see yet. */
 	SharedClaim(ClaimKey key, ConcurrentMap<ClaimKey, SharedClaim> openClaims, ManagedLease lease, ClaimPlan plan) {
 		this.key = key;
@@ -151,7 +154,20 @@ final class SharedClaim {
 		change((seen) -> seen.addPins(-1));
 	}
 
+	void serveCommit() {
+		this.servedCommit = true;
+	}
+
 	// Anybody
+
+	boolean hasServedCommit() {
+		return this.servedCommit;
+	}
+
+	/** Return whether something has happened that can undo the claim. */
+	boolean isInDoubt() {
+		return this.tenure.isBroken() || this.claim.hasHadSetback();
+	}
 
 	State state() {
 		return Objects.requireNonNull(this.value.get()).state();
