@@ -11,10 +11,6 @@ lock:
   ttl: 10s
   # How long to wait for a busy lock before LockNotAcquiredException.
   wait-time: 3s
-  fencing:
-    jdbc:
-      # The next holder ends the open transaction of a stalled one. For PostgreSQL, MySQL and MariaDB.
-      terminate-stale-transactions: true
 
 ledger:
   # When the interest is computed, by one instance per tick.

@@ -4,9 +4,6 @@ lock:
     http:
       # Services that receive the fencing tokens of the current locks.
       hosts: localhost
-    jdbc:
-      # Not supported on H2.
-      terminate-stale-transactions: false
   tables:
     # Create the tables of the locks. In lock_fence, the database remembers the newest token of each lock.
     initialize: always

@@ -146,9 +146,10 @@ final class Campaign {
 		if (backend.isForTakeovers() || backend == Backend.TRANSACTION_H2) {
 			properties.put("spring.datasource.url", resources.linkUrl(worker));
 		}
+		if (backend == Backend.TAKEOVER_OFF) {
+			properties.put("lock.fencing.jdbc.terminate-stale-transactions", "false");
+		}
 		if (backend.isForTakeovers()) {
-			properties.put("lock.fencing.jdbc.terminate-stale-transactions",
-					String.valueOf(backend != Backend.TAKEOVER_OFF));
 			properties.put("lock.fencing.claim-timeout", Timing.CLAIM_TIMEOUT.toMillis() + "ms");
 			// Enough for a worker that holds every key: the bound allows no wait for the
 			// pool

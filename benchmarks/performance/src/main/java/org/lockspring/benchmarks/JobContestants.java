@@ -39,8 +39,8 @@ enum JobContestants implements JobContestant {
 	LOCKED_TRANSACTION("CORRECTNESS, LockedTransactionTemplate", LockingAccountApplication.class,
 			JobContestants::lockedTransaction),
 
-	TERMINATING("CORRECTNESS, annotation, terminate-stale-transactions", LockingAccountApplication.class,
-			JobContestants::annotation, "lock.fencing.jdbc.terminate-stale-transactions=true"),
+	WITHOUT_TAKEOVERS("CORRECTNESS, annotation, without takeovers", LockingAccountApplication.class,
+			JobContestants::annotation, "lock.fencing.jdbc.terminate-stale-transactions=false"),
 
 	CORRECTNESS_TEMPLATE("CORRECTNESS, LockTemplate", LockingAccountApplication.class, JobContestants::template),
 

@@ -55,7 +55,7 @@ enum JpaContestants implements JobContestant {
 		return JobContestant.application(this.application, name, port, url)
 			// The settings of the README
 			.properties("lock.namespace=" + name, "lock.efficiency.backend=redis", "lock.correctness.backend=redis",
-					"lock.tables.initialize=always", "lock.fencing.jdbc.terminate-stale-transactions=true")
+					"lock.tables.initialize=always")
 			.run();
 	}
 

@@ -99,7 +99,7 @@ enum OldKeys implements Workload {
 	}
 
 	private static ConfigurableApplicationContext start(Session session, String url) {
-		return JobContestants.TERMINATING.start("shop", session.redis().port(), url);
+		return JobContestants.CORRECTNESS.start("shop", session.redis().port(), url);
 	}
 
 	/** Return the guard's cleanup, without its own schedule. */
