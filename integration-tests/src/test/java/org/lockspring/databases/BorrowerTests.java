@@ -194,17 +194,15 @@ class BorrowerTests {
 		@Test
 		void taskFailsAlthoughItFindsAnotherLender() {
 			String key = newKey();
-			Holder stalled = stall(key);
 			List<Holder> tasks = new ArrayList<>();
 			assertThatIllegalStateException().isThrownBy(() -> insideTransaction(key, () -> {
 				tasks.add(task(this::addTenInTransaction));
 				tasks.add(task((pause) -> {
 					pause.run();
-					this.instance.inTransaction(() -> assertRefused(tasks.get(0), 1));
+					this.instance.inTransaction(() -> assertRefused(tasks.get(0), 0));
 				}));
 				throw new IllegalStateException();
 			}));
-			commitStalled(stalled);
 			tasks.get(1).commit();
 		}
 

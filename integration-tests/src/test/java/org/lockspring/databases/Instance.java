@@ -47,6 +47,8 @@ final class Instance implements AutoCloseable {
 
 	static final String NAMESPACE = "bank";
 
+	static final String NO_TAKEOVERS = "lock.fencing.jdbc.terminate-stale-transactions=false";
+
 	private final DataSource pool;
 
 	private final ConfigurableApplicationContext context;

@@ -143,7 +143,8 @@ class LostOwnerTests {
 				}
 				return this.sent.invoke(call);
 			}), "jdbc"));
-			this.successor = start("jdbc");
+			// It must wait for the stalled task, which a takeover would end
+			this.successor = closeAtTheEnd(new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
 		}
 
 		@ParameterizedTest
