@@ -1,6 +1,5 @@
 package org.lockspring.databases;
 
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -11,8 +10,6 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.lockspring.LockUnavailableException;
-import org.lockspring.databases.Callers.Holder;
 import org.lockspring.testing.FaultProxy;
 import org.lockspring.testing.UsesServer;
 
@@ -52,30 +49,6 @@ class ProxyTests {
 			}), BRIEF_CLAIMS);
 			audit(instance, Methods.NOTHING);
 			assertThat(instance.balance(1)).isOne();
-		}
-
-		/** Pgpool answers its own commands only in the simple query protocol. */
-		@Test
-		void nothingIsEndedBehindPgpool(CapturedOutput output) {
-			FaultProxy pgpool = closeAtTheEnd(FaultProxy.to("127.0.0.1", port())).only((request) -> {
-				String text = new String(request, StandardCharsets.ISO_8859_1);
-				byte[] answered = text.replace("Q\0\0\0\26SHOW pool_version", "Q\0\0\0\26SELECT '4.3.5'   ")
-					.getBytes(StandardCharsets.ISO_8859_1);
-				System.arraycopy(answered, 0, request, 0, request.length);
-				return false;
-			});
-			Instance stalled = closeAtTheEnd(new Instance(Instance.pool(this.database, 2), "jdbc", TAKEOVERS));
-			Instance successor = closeAtTheEnd(new Instance(Instance.pool(through(pgpool), 2), "jdbc", TAKEOVERS,
-					"lock.fencing.claim-timeout=2s"));
-			successor.methods().now(newKey(), Methods.NOTHING);
-			String key = newKey();
-			Holder holder = this.callers.hold((pause) -> stalled.methods().now(key, pause));
-			successor.expire(key);
-			this.callers.start(() -> successor.methods().now(key, Methods.NOTHING))
-				.assertFailsWith(LockUnavailableException.class);
-			holder.rollBack();
-			assertThat(warnings(output, "Pgpool")).hasSize(1);
-			assertThat(output).doesNotContain("has ended the database connection");
 		}
 
 		@Test

@@ -37,6 +37,8 @@ public enum InstalledServer {
 
 	PGBOUNCER("pgbouncer", true),
 
+	PGPOOL("pgpool", true),
+
 	TWEMPROXY("nutcracker", true),
 
 	/** No server: it tests the alert rules. */
