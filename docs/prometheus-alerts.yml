@@ -49,6 +49,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stalled under a lock '{{ $labels.name }}', and its writes were refused"
 
+      # docs/failures.md shows how to find the transaction that blocks a key.
+      - alert: LockBlocked
+        expr: |
+          increase(lock_hold_blocked_total[10m]) > 0
+            or lock_hold_blocked_total unless lock_hold_blocked_total offset 10m
+            or lock_hold_blocked_total and on (job, instance) process_uptime_seconds < 600
+        labels:
+          severity: warning
+        annotations:
+          summary: "Calls on {{ $labels.instance }} time out under a lock '{{ $labels.name }}', probably behind an open transaction"
+
       # A period counts as missed when it ends. One that ended during an outage is counted at startup, before the first
       # scrape: hence the second line.
       - alert: LockRunMissed

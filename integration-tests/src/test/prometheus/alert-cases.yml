@@ -162,6 +162,43 @@ tests:
         expr: ALERTS
         exp_samples: []
 
+  - name: a first blocked call, which creates its series, a second one, and one right after a restart
+    interval: 1m
+    input_series:
+      - series: 'process_uptime_seconds{job="shop", instance="a"}'
+        values: 86400+60x60 0+60x30
+      - series: 'lock_hold_blocked_total{job="shop", instance="a", backend="redis", mode="correctness", name="account"}'
+        values: _x19 1x20 2x50
+    alert_rule_test:
+      - eval_time: 22m
+        alertname: LockBlocked
+        exp_alerts:
+          - exp_labels: { severity: warning, job: shop, instance: a, backend: redis, mode: correctness, name: account }
+            exp_annotations:
+              summary: "Calls on a time out under a lock 'account', probably behind an open transaction"
+      - eval_time: 42m
+        alertname: LockBlocked
+        exp_alerts:
+          - exp_labels: { severity: warning, job: shop, instance: a, backend: redis, mode: correctness, name: account }
+            exp_annotations:
+              summary: "Calls on a time out under a lock 'account', probably behind an open transaction"
+      - eval_time: 63m
+        alertname: LockBlocked
+        exp_alerts:
+          - exp_labels: { severity: warning, job: shop, instance: a, backend: redis, mode: correctness, name: account }
+            exp_annotations:
+              summary: "Calls on a time out under a lock 'account', probably behind an open transaction"
+    promql_expr_test:
+      - eval_time: 35m
+        expr: ALERTS
+        exp_samples: []
+      - eval_time: 55m
+        expr: ALERTS
+        exp_samples: []
+      - eval_time: 75m
+        expr: ALERTS
+        exp_samples: []
+
   - name: a first missed and a first failed run
     interval: 1m
     input_series:

@@ -82,6 +82,12 @@ public enum LeaseEvent {
 	 * A transaction is refused under the lock, and can be retried: its snapshot is too
 	 * old, it has lost a deadlock, or a claim that it relied on was undone.
 	 */
-	CONFLICT
+	CONFLICT,
+
+	/**
+	 * The claim of the fencing token has timed out, usually because the transaction of an
+	 * older holder is still open.
+	 */
+	BLOCKED
 
 }

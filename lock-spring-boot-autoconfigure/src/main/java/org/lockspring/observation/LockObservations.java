@@ -30,6 +30,8 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 
 	private static final Observation.Event CONFLICT = Observation.Event.of("conflict");
 
+	private static final Observation.Event BLOCKED = Observation.Event.of("blocked");
+
 	private final ObservationRegistry registry;
 
 	private final @Nullable LockObservationConvention convention;
@@ -92,6 +94,7 @@ public final class LockObservations implements LeaseParticipant, AopInfrastructu
 				case HANDED_OVER -> observed.event(HAND_OVER);
 				case TOOK_OVER -> observed.event(TERMINATION);
 				case CONFLICT -> observed.event(CONFLICT);
+				case BLOCKED -> observed.event(BLOCKED);
 				case TOKEN_UNUSED -> observed.event(UNUSED_TOKEN);
 				case RENEWING -> this.renewal = (this.renewal != null) ? this.renewal : start("lock.renew", observed);
 				case RENEWED, NOT_RENEWED -> endRenewal(event);

@@ -8,6 +8,10 @@ import java.util.function.BiConsumer;
 
 import com.mongodb.TransactionOptions;
 import com.mongodb.WriteConcern;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.observation.ObservationRegistry;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import org.bson.Document;
@@ -26,6 +30,7 @@ import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.mongodb.internal.MongoFencingGuard;
+import org.lockspring.observation.LockObservations;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.redis.RedisFencingGuard;
 import org.lockspring.testing.FreePorts;
@@ -202,6 +207,21 @@ class LockMongoAutoConfigurationTests {
 		});
 
 		assertThat(output).containsOnlyOnce("weak-write-concern");
+	}
+
+	@Test
+	void callThatTimesOutOnABlockedKeyIsCounted() {
+		SimpleMeterRegistry meters = new SimpleMeterRegistry();
+		ObservationRegistry registry = ObservationRegistry.create();
+		registry.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
+		ApplicationContextRunner observed = this.runner.withPropertyValues("lock.fencing.claim-timeout=1s")
+			.withBean(LockObservations.class, () -> new LockObservations(registry, null));
+		withTwo(observed, (older, newer) -> assertThatException().isThrownBy(() -> older.bank().deposit(1, () -> {
+			this.store.reset();
+			depositElsewhere(newer).join();
+		})).havingCause().isInstanceOf(LockUnavailableException.class));
+		await().untilAsserted(() -> assertThat(meters.find("lock.hold.blocked").counters()).map(Counter::count)
+			.containsExactly(1.0));
 	}
 
 	@Test

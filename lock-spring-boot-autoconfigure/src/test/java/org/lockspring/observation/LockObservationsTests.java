@@ -395,8 +395,10 @@ class LockObservationsTests {
 		this.locks.execute(CORRECT, (lease) -> {
 			ManagedLease.of(lease).endedStaleTransaction();
 			ManagedLease.of(lease).conflicted();
+			ManagedLease.of(lease).blocked();
 			return null;
 		});
+		await().until(() -> this.meters.find("lock.hold.blocked").counter() != null);
 		RunMeters runs = new RunMeters(
 				new StaticListableBeanFactory(Map.of("meters", this.meters)).getBeanProvider(MeterRegistry.class));
 		OnceJob job = new OnceJob("job", RunPeriods.parse("@daily", ZoneOffset.UTC), true, false);

@@ -3,6 +3,9 @@ package org.lockspring.sample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -12,10 +15,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import javax.sql.DataSource;
+
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
+import org.lockspring.LockUnavailableException;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.StaleFencingTokenException;
@@ -45,7 +51,8 @@ import static org.awaitility.Awaitility.await;
  * which {@code AlertRulesTests} evaluates the alerts.
  */
 @Import(MetricsTests.Nightly.class)
-@SpringBootTest({ "spring.datasource.url=jdbc:h2:mem:metrics-ledger", "ledger.interest-cron=-" })
+@SpringBootTest({ "spring.datasource.url=jdbc:h2:mem:metrics-ledger", "ledger.interest-cron=-",
+		"lock.fencing.claim-timeout=1s" })
 class MetricsTests {
 
 	/** A metric, and the conditions for its labels. */
@@ -80,9 +87,10 @@ class MetricsTests {
 	}
 
 	@Test
-	void dashboardAndAlertsUseMetricsThatExist(@Autowired WebApplicationContext context) {
+	void dashboardAndAlertsUseMetricsThatExist(@Autowired WebApplicationContext context) throws SQLException {
 		loseLock();
 		refuseStaleHolder();
+		timeOutOnBlockedKey(context.getBean(DataSource.class));
 		this.locks.execute(request("report"), (lease) -> true);
 		LeaderElection election = new LeaderElection(LockRequest.of("orders"), this.locks, context);
 		election.start();
@@ -130,6 +138,16 @@ class MetricsTests {
 
 	private void loseLock() {
 		this.locks.execute(request("report"), (lease) -> this.redis.delete(lease.name()));
+	}
+
+	private void timeOutOnBlockedKey(DataSource database) throws SQLException {
+		try (Connection stalled = database.getConnection(); Statement statement = stalled.createStatement()) {
+			stalled.setAutoCommit(false);
+			statement.executeUpdate("update lock_fence set token = token + 1");
+			assertThatExceptionOfType(LockUnavailableException.class).isThrownBy(
+					() -> this.locks.execute(request("account").withMode(LockMode.CORRECTNESS), (lease) -> true));
+			stalled.rollback();
+		}
 	}
 
 	private void refuseStaleHolder() {

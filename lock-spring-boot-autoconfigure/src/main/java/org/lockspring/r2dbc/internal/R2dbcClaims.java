@@ -14,6 +14,7 @@ import org.lockspring.LockUnavailableException;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.fencing.internal.InnerCommits;
+import org.lockspring.internal.ClaimTimeout;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlError;
@@ -123,18 +124,22 @@ public final class R2dbcClaims {
 			Function<Connection, Mono<Void>> statements) {
 		return withConnection(resource,
 				(connection) -> noted(connection, resource, token, statements.apply(connection)))
-			.doOnError((ex) -> ex.getCause() instanceof TimeoutException, (ex) -> timedOut(resource, token));
+			.doOnError((ex) -> ex.getCause() instanceof TimeoutException, (ex) -> timedOut(resource, token, ex));
 	}
 
 	/** Note whether a claim gets its row, or the database ends its wait. */
 	Mono<Void> noted(Connection connection, String resource, FencingToken token, Mono<Void> claim) {
 		return claim.doOnSuccess((done) -> this.blocked.claimed(resource))
 			.doOnError((ex) -> ex instanceof R2dbcException && session(connection).classify(ex) == SqlError.BLOCKED,
-					(ex) -> timedOut(resource, token));
+					(ex) -> timedOut(resource, token, ex));
 	}
 
-	/** Find out in the background whether an open transaction has blocked a claim. */
-	void timedOut(String resource, FencingToken token) {
+	/**
+	 * Mark the failure of a claim, and find out in the background whether an open
+	 * transaction has blocked it.
+	 */
+	void timedOut(String resource, FencingToken token, Throwable failure) {
+		ClaimTimeout.mark(failure);
 		this.blocked.timedOut(new FenceClaim(resource, token, this.namespace, equals(this.senders)));
 	}
 

@@ -25,6 +25,7 @@ import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ClaimTimeout;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlText;
@@ -108,13 +109,24 @@ public final class TransactionClaims {
 			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, claimFirst(lease))))
 			.then(Mono.defer(() -> this.plan.learn(this::session))));
 		// A statement cannot limit its own wait for the table, or for the network
-		return this.plan.unclaimedLock().isEmpty() ? begun
+		Mono<Void> limited = this.plan.unclaimedLock().isEmpty() ? begun
 				: this.claims.limit(begun, this.leases.size())
 					.doOnError(TimeoutException.class, (ex) -> held.stream()
 						// The check would wait for a row that this transaction has locked
 						// itself
 						.filter((lease) -> lease.mode() == LockMode.CORRECTNESS && !this.rows.containsKey(lease.name()))
-						.forEach((lease) -> this.claims.of(lease).timedOut(lease.name(), token(lease))));
+						.forEach((lease) -> this.claims.of(lease).timedOut(lease.name(), token(lease), ex)));
+		// Behind the limit, because a claim that has exceeded it can still fail
+		return limited.doOnError(this::countTimeout);
+	}
+
+	/** Count a timeout for the first lease that has not got its row. */
+	private void countTimeout(Throwable failure) {
+		this.leases.keySet()
+			.stream()
+			.filter((lease) -> !holds(lease))
+			.min(Comparator.comparing(LockLease::name))
+			.ifPresent((lease) -> ClaimTimeout.count(failure, lease));
 	}
 
 	/** Note a lease whose known loss prevents the commit, although it has no token. */
@@ -201,6 +213,7 @@ public final class TransactionClaims {
 				.onErrorResume(this::isAborted, (ex) -> ahead)
 				.onErrorMap((ex) -> ex instanceof R2dbcException && session().classify(ex) == SqlError.CONFLICT,
 						(ex) -> new ReactiveConflictException(lease.name(), ex))
+				.doOnError((ex) -> ClaimTimeout.count(ex, lease))
 				.doOnSuccess((done) -> add(lease));
 		});
 	}
@@ -287,6 +300,7 @@ public final class TransactionClaims {
 		return this.readOnly ? Mono.empty() : Mono.defer(this::requireWhole)
 			.doOnSuccess((whole) -> this.plan.committing(this::session))
 			.then(inOrder(this.leases.keySet(), (lease) -> reported(lease, check(lease))))
+			.doOnError(this::countTimeout)
 			// The commit will fail, as it does without a lock
 			.onErrorComplete(this::isAborted)
 			.then(Mono.<Void>fromRunnable(this.unfenced::check))

@@ -33,6 +33,7 @@ import org.lockspring.core.internal.lease.LeaseObservers;
 import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.internal.TransactionConflict;
+import org.lockspring.internal.ClaimTimeout;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew
@@ -138,6 +139,9 @@ public final class TransactionSections {
 				// As with other backends, so that one meter counts all. It is one refusal
 				observers.forEach((observer) -> observer.accept(LeaseEvent.ACQUIRED));
 				observers.stream().limit(1).forEach((observer) -> observer.accept(LeaseEvent.CONFLICT));
+			}
+			if (acquired.get() && ClaimTimeout.take(ex)) {
+				observers.stream().limit(1).forEach((observer) -> observer.accept(LeaseEvent.BLOCKED));
 			}
 			end = outcome(ex, acquired.get());
 			if (end == LeaseEvent.BUSY && ex.getClass() == LockNotAcquiredException.class) {

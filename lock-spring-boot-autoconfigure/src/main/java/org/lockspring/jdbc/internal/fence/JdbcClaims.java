@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.internal.ClaimTimeout;
 import org.lockspring.internal.report.AlreadyLogged;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.internal.AutoCommitDataSource;
@@ -294,10 +295,10 @@ public final class JdbcClaims {
 
 	private LockUnavailableException timedOut(List<FenceClaim> claims, DataAccessException cause, String remedy) {
 		String names = BlockedLocks.describeAny(claims.stream().map(FenceClaim::resource).toList(), "'%s'"::formatted);
-		return new LockUnavailableException(
+		return ClaimTimeout.mark(new LockUnavailableException(
 				"%s could not be claimed within %d ms: an earlier holder's transaction is still open. %s"
 					.formatted(names, this.claimTimeout.toMillis(), remedy),
-				cause, true);
+				cause, true));
 	}
 
 	/** Return only the advice that applies to this claim, settings and database. */

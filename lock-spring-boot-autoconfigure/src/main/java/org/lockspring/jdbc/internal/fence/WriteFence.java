@@ -18,6 +18,7 @@ import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.StaleFencingTokenException;
+import org.lockspring.internal.ClaimTimeout;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
@@ -149,6 +150,7 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 		}
 		catch (RuntimeException ex) {
 			noteRefusal(lease);
+			ClaimTimeout.count(ex, lease);
 			if (ex instanceof StaleFencingTokenException || TransactionState.current().status().isEmpty()) {
 				lease.lose(ex);
 			}
