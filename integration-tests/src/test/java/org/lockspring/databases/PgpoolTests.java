@@ -48,7 +48,9 @@ class PgpoolTests extends DatabaseFixture {
 		try (Instance stalled = start(this.database, TAKEOVERS);
 				Instance successor = start(this.pgpool, TAKEOVERS, BRIEF_CLAIMS)) {
 			assertStaysBlocked(stalled, successor, output);
-			assertThat(messages(output, "WARN")).filteredOn((message) -> message.contains(PGPOOL)).hasSize(1);
+			assertThat(messages(output, "WARN")).filteredOn((message) -> message.contains(PGPOOL))
+				.satisfiesExactly((report) -> assertThat(report).contains("lock.intended.driver-setting"),
+						(blocked) -> assertThat(blocked).contains("is blocked by an open transaction"));
 		}
 	}
 

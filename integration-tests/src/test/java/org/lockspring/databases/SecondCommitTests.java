@@ -20,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.LockRequest;
@@ -185,7 +186,7 @@ class SecondCommitTests {
 			Holder first = this.callers.hold((pause) -> this.holder.fenced(key, () -> this.holder.inTransaction(() -> {
 				pause.run();
 				second.run(this.holder, (jdbc) -> write(jdbc, 1));
-				ending.accept(connection());
+				ending.accept(connection(this.holder));
 			})));
 			TransactionTemplate snapshot = transaction(this.other);
 			snapshot.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
@@ -353,6 +354,23 @@ class SecondCommitTests {
 			assertThat(this.other.balance(1)).isOne();
 		}
 
+		/** JPA writes only in its commit, and so after the borrower's last check. */
+		@Test
+		void flushThatWouldOverwriteTheSuccessorIsRolledBack() {
+			try (Instance jpa = new Instance(Disguise.pool(this.database, this.sent), "jdbc", JpaAccounts.PROPERTY)) {
+				Borrower borrower = new Borrower(jpa, (pause) -> Second.INNER.run(jpa, (jdbc) -> {
+					JpaAccounts.add(jpa, 1, 1);
+					this.sent.before("update account", pause);
+				}));
+				this.other.expire(borrower.key);
+				this.other.methods().now(borrower.key, () -> write(this.other.jdbc(), this.other.balance(1) + 10));
+				borrower.resume();
+				borrower.call.caller().outcome();
+				assertThat(this.other.balance(1)).isEqualTo(10);
+				assertThat(borrower.failure.join()).containsInstanceOf(LockLostException.class);
+			}
+		}
+
 		/** Spring commits such SQL while it cleans up, and hides the exception. */
 		@Test
 		void afterCommitSqlThatASuccessorMayOverwriteEndsTheLease() {
@@ -383,8 +401,8 @@ class SecondCommitTests {
 			assertThat(this.other.balance(1)).isEqualTo(10);
 		}
 
-		private Connection connection() {
-			return DataSourceUtils.getConnection(this.holder.jdbc().getDataSource());
+		private static Connection connection(Instance instance) {
+			return DataSourceUtils.getConnection(instance.jdbc().getDataSource());
 		}
 
 		private static TransactionTemplate transaction(Instance instance) {
@@ -405,11 +423,14 @@ class SecondCommitTests {
 			final Holder call;
 
 			Borrower(Consumer<Runnable> work) {
+				this(Contract.this.holder, work);
+			}
+
+			Borrower(Instance instance, Consumer<Runnable> work) {
 				AtomicLong lender = new AtomicLong();
-				Instance instance = Contract.this.holder;
 				this.call = Contract.this.callers
 					.hold((pause) -> instance.fenced(this.key, () -> instance.inTransaction(() -> {
-						lender.set(session(connection()));
+						lender.set(session(connection(instance)));
 						this.failure.complete(Optional.ofNullable(catchThrowable(() -> work.accept(pause))));
 					})));
 				disconnect(lender.get());

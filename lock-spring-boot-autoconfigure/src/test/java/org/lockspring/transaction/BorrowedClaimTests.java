@@ -95,7 +95,7 @@ class BorrowedClaimTests {
 		CompletableFuture.allOf(claiming, borrowing).join();
 		this.second.commit().join();
 		assertThat(this.events).containsExactly("first claims a", "first's a is verified",
-				"second looks for inner commits", "second commits");
+				"second looks for inner commits", "second commits", "first's a is verified");
 	}
 
 	@Test

@@ -57,6 +57,9 @@ final class ObservedTransaction {
 	/** A transaction of Spring that goes on after a commit or rollback by hand. */
 	private @Nullable TransactionStatus interrupted;
 
+	/** The {@link System#nanoTime} of the application's last statement, or of the wrapping. */
+	private long lastStatement = System.nanoTime();
+
 	ObservedTransaction(Connection target, Supplier<ConnectionRules> rules) {
 		this.target = target;
 		this.rules = rules;
@@ -99,6 +102,7 @@ final class ObservedTransaction {
 
 	/** Run a statement of the application. */
 	@Nullable Object execute(SqlKind kind, Statement statement, DriverCall call) throws Throwable {
+		this.lastStatement = System.nanoTime();
 		this.snapshot.before(kind);
 		List<LockLease> leases = CurrentLock.leases();
 		if (!leases.isEmpty() && kind.mayRead()) {
@@ -268,6 +272,9 @@ final class ObservedTransaction {
 
 	/** Run a call that commits or rolls back, if a transaction is open. */
 	@Nullable Object end(boolean commits, DriverCall call) throws Throwable {
+		if (commits) {
+			checkFlush();
+		}
 		OpenWrites unchecked = (commits && this.writes != null && !isCheckedByFence()) ? this.writes : null;
 		if (unchecked == null) {
 			return send(call);
@@ -276,6 +283,17 @@ final class ObservedTransaction {
 		Object result = send(call);
 		unchecked.confirm();
 		return result;
+	}
+
+	private void checkFlush() {
+		try {
+			TransactionState.current().flushed(this.lastStatement);
+		}
+		catch (RuntimeException ex) {
+			// The manager may take it for a commit that has failed, and not roll back
+			rollBack(ex);
+			throw ex;
+		}
 	}
 
 	private @Nullable Object send(DriverCall call) throws Throwable {

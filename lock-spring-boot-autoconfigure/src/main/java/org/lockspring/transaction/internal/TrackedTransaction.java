@@ -2,6 +2,7 @@ package org.lockspring.transaction.internal;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,6 +47,9 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 
 	private final List<Runnable> checks = new ArrayList<>(0);
 
+	/** Checks that a later statement outdates, each with its {@link System#nanoTime}. */
+	private final Map<Runnable, Long> repeatable = new LinkedHashMap<>();
+
 	private final Map<Object, Boolean> answers = new HashMap<>(2);
 
 	private Phase phase = Phase.OPEN;
@@ -65,8 +69,8 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	/** {@code null} unless a successor may end the transaction. */
 	private @Nullable TerminationState terminable;
 
-	/** The exception for the caller of a commit that may be overwritten. */
-	private @Nullable RuntimeException uncertainty;
+	/** Replaces the outcome of the commit for its caller. */
+	private @Nullable RuntimeException failure;
 
 	/** The resources that stay bound during a call that must not join. */
 	private List<Object> callerResources = List.of();
@@ -121,6 +125,19 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 		}
 		checkLeases();
 		this.phase = Phase.COMMITTING;
+	}
+
+	void repeatAfterFlush(Runnable check) {
+		this.repeatable.put(check, System.nanoTime());
+	}
+
+	void flushed(long lastStatement) {
+		for (Map.Entry<Runnable, Long> check : this.repeatable.entrySet()) {
+			if (this.phase == Phase.COMMITTING && lastStatement - check.getValue() > 0) {
+				check.setValue(System.nanoTime());
+				check.getKey().run();
+			}
+		}
 	}
 
 	private void checkLeases() {
@@ -200,14 +217,14 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 		return this.terminable;
 	}
 
-	void failAfterCommit(RuntimeException uncertainty) {
-		this.uncertainty = uncertainty;
+	void failCommit(RuntimeException failure) {
+		this.failure = failure;
 	}
 
 	/** Note that the callbacks have ended, and return the exception for the caller. */
 	@Nullable RuntimeException ended() {
 		RuntimeException termination = (this.terminable != null) ? this.terminable.ended() : null;
-		return (termination != null) ? termination : this.uncertainty;
+		return (termination != null) ? termination : this.failure;
 	}
 
 	// Locks

@@ -94,7 +94,7 @@ public final class TransactionState {
 	/**
 	 * Note that a transaction and its callbacks have ended.
 	 * @param outcome a status of {@link TransactionSynchronization}
-	 * @return its {@link Terminations#termination()}, or the exception of {@link #failAfterCommit}
+	 * @return its {@link Terminations#termination()}, or the exception of {@link #failCommit}
 	 */
 	public Optional<RuntimeException> ended(TransactionExecution transaction, int outcome) {
 		return of(transaction).map((tracked) -> {
@@ -107,8 +107,27 @@ public final class TransactionState {
 	}
 
 	/** Let the commit of the innermost transaction throw, once its callbacks have run. */
-	public void failAfterCommit(RuntimeException uncertainty) {
-		Optional.ofNullable(innermost()).ifPresent((tracked) -> tracked.failAfterCommit(uncertainty));
+	public void failCommit(RuntimeException failure) {
+		Optional.ofNullable(innermost()).ifPresent((tracked) -> tracked.failCommit(failure));
+	}
+
+	/**
+	 * Run a check right before the driver's commit, if the application sends statements
+	 * until then, as JPA does. Flushing earlier would change the application's exceptions.
+	 */
+	public void repeatAfterFlush(Runnable check) {
+		active().ifPresent((tracked) -> tracked.repeatAfterFlush(check));
+	}
+
+	/**
+	 * Run those checks, because a connection is about to commit.
+	 * @param lastStatement the {@link System#nanoTime} of the application's last one there
+	 */
+	public void flushed(long lastStatement) {
+		TrackedTransaction tracked = innermost();
+		if (tracked != null) {
+			tracked.flushed(lastStatement);
+		}
 	}
 
 	private Optional<TrackedTransaction> of(TransactionExecution transaction) {

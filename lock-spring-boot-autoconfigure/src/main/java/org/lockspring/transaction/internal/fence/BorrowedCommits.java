@@ -101,13 +101,19 @@ public final class BorrowedCommits {
 		return Loan.of(open, new LeaseClaimant(open.lease()), Loan.REPETITIONS);
 	}
 
-	/** Give a lease up whose borrowed claim has not lasted, and return the exception. */
-	static LockOutcomeUnknownException unprotected(ManagedLease lease) {
+	/** Give a lease up whose borrowed claim has not lasted. */
+	static LockLostException lose(ManagedLease lease) {
 		LockLostException lost = new LockLostException(
-				("Lock %s was lost, and the transaction that had claimed it ended while another one committed")
+				"Lock %s was lost, and the transaction that had claimed it ended while another one was committing"
 					.formatted(LockRequest.describe(lease.key())));
-		lease.committed(false);
 		lease.lose(lost);
+		return lost;
+	}
+
+	/** The same after the commit. */
+	static LockOutcomeUnknownException unprotected(ManagedLease lease) {
+		lease.committed(false);
+		LockLostException lost = lose(lease);
 		return new LockOutcomeUnknownException(lost.getMessage()
 				+ ". The next holder may overwrite that commit, so check the data before you repeat the call", lost);
 	}

@@ -2,6 +2,8 @@ package org.lockspring.transaction.internal.fence;
 
 import java.util.Optional;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -10,6 +12,7 @@ import org.lockspring.LockRequest;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ManagedLease;
+import org.lockspring.transaction.internal.ClaimStatus;
 import org.lockspring.transaction.internal.JointGuard;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TransactionConflictException;
@@ -207,9 +210,13 @@ final class Claim {
 			.filter((secured) -> !secured.lender().hasTransactionOf(this.own));
 	}
 
-	/** After the commit and before {@link #end}, as {@link Loan#hasLasted}. */
-	boolean hasLasted() {
-		return commitsUnder().map((secured) -> secured.hasLasted(OpenClaim::statusAfterCommit)).orElse(true);
+	boolean commitsUnderLoan() {
+		return commitsUnder().isPresent();
+	}
+
+	/** Between {@link #secure} and {@link #end}, as {@link Loan#hasLasted}. */
+	boolean hasLasted(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
+		return commitsUnder().map((secured) -> secured.hasLasted(witness)).orElse(true);
 	}
 
 	private void runChecks() {

@@ -224,9 +224,9 @@ final class Loan implements BorrowedClaim {
 	}
 
 	/**
-	 * Test the claim again after the borrower's commit. The owner's connection may have
-	 * broken since the last check, so that a successor has read before that commit.
-	 * @param witness tests the owner's claim on the connection that has committed
+	 * Test the claim again, after the borrower's flush or commit. The owner's connection
+	 * may have broken since the last check, so that a successor has read too early.
+	 * @param witness tests the owner's claim on the borrower's connection
 	 * @return whether the database or the store rules that out
 	 */
 	boolean hasLasted(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
@@ -235,7 +235,7 @@ final class Loan implements BorrowedClaim {
 			return status == ClaimStatus.HELD || lease().isConfirmed() || (pin() && verify(status));
 		}
 		catch (RuntimeException ex) {
-			logger.debug("A borrowed claim cannot be tested after the commit", ex);
+			logger.debug("A borrowed claim cannot be tested again", ex);
 			return lease().isConfirmed();
 		}
 	}
