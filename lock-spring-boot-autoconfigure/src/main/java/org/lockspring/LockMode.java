@@ -30,9 +30,9 @@ public enum LockMode {
 	 * The database stores the tokens in the table {@code lock_fence}. Unless the database
 	 * is embedded, set {@code lock.tables.initialize=always}, or create the table in a
 	 * migration, with a script from this jar such as
-	 * {@code org/lockspring/jdbc/schema-fence-postgresql.sql}. If a holder stalls
-	 * inside a transaction, the next holder closes its connection. Where that is not
-	 * safe, as behind some proxies, the key is blocked until that transaction ends.
+	 * {@code org/lockspring/jdbc/schema-fence-postgresql.sql}. If a holder stalls inside
+	 * a transaction, the next holder closes its connection. Where that is not safe, as
+	 * behind some proxies, the key is blocked until that transaction ends.
 	 */
 	CORRECTNESS
 

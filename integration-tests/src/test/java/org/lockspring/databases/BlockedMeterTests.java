@@ -56,10 +56,8 @@ class BlockedMeterTests extends DatabaseFixture {
 		Methods methods = instance.methods();
 		MeterRegistry meters = instance.get(MeterRegistry.class);
 		Map<String, Consumer<String>> calls = Map.ofEntries(
-				Map.entry("ahead",
-						(key) -> instance.get(LockTemplate.class)
-							.execute(LockRequest.of(key).withMode(LockMode.CORRECTNESS),
-									(lease) -> lease.fencingToken())),
+				Map.entry("ahead", (key) -> instance.get(LockTemplate.class)
+					.execute(LockRequest.of(key).withMode(LockMode.CORRECTNESS), (lease) -> lease.fencingToken())),
 				Map.entry("begin", (key) -> methods.now(key, NOTHING)),
 				Map.entry("inside", (key) -> instance.inTransaction(() -> methods.waiting(key, NOTHING))),
 				Map.entry("joint", (key) -> methods.waitingForBoth(key + ":a", key + ":b", NOTHING)),

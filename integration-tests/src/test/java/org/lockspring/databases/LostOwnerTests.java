@@ -144,7 +144,8 @@ class LostOwnerTests {
 				return this.sent.invoke(call);
 			}), "jdbc"));
 			// It must wait for the stalled task, which a takeover would end
-			this.successor = closeAtTheEnd(new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
+			this.successor = closeAtTheEnd(
+					new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
 		}
 
 		@ParameterizedTest

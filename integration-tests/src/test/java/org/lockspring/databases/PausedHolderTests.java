@@ -100,11 +100,12 @@ class PausedHolderTests {
 					}
 					successor.expire(keys.get(Shape.SEVERAL_KEYS) + ":b");
 					List<Caller> next = Stream.of(Shape.values())
-						.map((shape) -> this.callers
-							.start(() -> shape.call(successor, keys.get(shape), () -> deposit(successor, jpa, shape, 1).run())))
+						.map((shape) -> this.callers.start(() -> shape.call(successor, keys.get(shape),
+								() -> deposit(successor, jpa, shape, 1).run())))
 						.toList();
 					assertThat(next).allSatisfy(Caller::assertSucceeds);
-					assertThat(holders).allSatisfy((shape, holder) -> holder.resumeAndFailWith(LockLostException.class));
+					assertThat(holders)
+						.allSatisfy((shape, holder) -> holder.resumeAndFailWith(LockLostException.class));
 					assertThat(this.observer.queryForList("SELECT balance FROM account", Integer.class))
 						.containsOnly(written ? 2 : 1);
 				}

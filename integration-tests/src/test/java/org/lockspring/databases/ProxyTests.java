@@ -149,7 +149,8 @@ class ProxyTests {
 			full.set(false);
 			sent.clear();
 			audit(instance, () -> afterCommit(Methods.NOTHING));
-			assertThat(sent.all()).as("the inner transaction's two tests of the witness, and none on a spare connection")
+			assertThat(sent.all())
+				.as("the inner transaction's two tests of the witness, and none on a spare connection")
 				.filteredOn((sql) -> sql.contains("FOR SHARE NOWAIT"))
 				.hasSize(2);
 			assertThat(instance.balance(1)).isEqualTo(3);

@@ -30,7 +30,9 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** Unless the application asks for takeovers, they need a route that is seen to be safe. */
+/**
+ * Unless the application asks for takeovers, they need a route that is seen to be safe.
+ */
 @Tag("slow")
 class SafeRouteTests {
 
@@ -147,7 +149,9 @@ class SafeRouteTests {
 			assertThat(sent.all()).noneMatch((sql) -> sql.contains("KILL"));
 		}
 
-		/** As a rollback after a restart, whose connection id belongs to somebody else. */
+		/**
+		 * As a rollback after a restart, whose connection id belongs to somebody else.
+		 */
 		@Test
 		void markFromBeforeTheServersStartIsSpared(CapturedOutput output) {
 			Instance successor = start(Instance.pool(this.database, 4));
@@ -187,9 +191,10 @@ class SafeRouteTests {
 
 		private static List<String> marksOfThisTransaction(Instance instance) {
 			return instance.jdbc()
-				.queryForList("SELECT CAST(resource AS CHAR) FROM lock_fence WHERE token = ? "
-						+ "AND resource LIKE CONCAT('#open:', CONNECTION_ID(), ':%')", String.class,
-						CurrentLock.fencingToken().value());
+				.queryForList(
+						"SELECT CAST(resource AS CHAR) FROM lock_fence WHERE token = ? "
+								+ "AND resource LIKE CONCAT('#open:', CONNECTION_ID(), ':%')",
+						String.class, CurrentLock.fencingToken().value());
 		}
 
 	}

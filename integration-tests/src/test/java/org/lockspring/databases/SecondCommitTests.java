@@ -43,7 +43,9 @@ import org.springframework.util.ReflectionUtils;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-/** With default settings, a second transaction under a lock loses no acknowledged commit. */
+/**
+ * With default settings, a second transaction under a lock loses no acknowledged commit.
+ */
 @Tag("slow")
 class SecondCommitTests {
 
@@ -273,7 +275,10 @@ class SecondCommitTests {
 			}));
 		}
 
-		/** Run a program that increments a balance, first with an older holder's commit in its gap. */
+		/**
+		 * Run a program that increments a balance, first with an older holder's commit in
+		 * its gap.
+		 */
 		private void assertOnlyOlderCommitsRefuse(BiConsumer<String, Runnable> program) {
 			for (boolean slipsIn : List.of(true, false)) {
 				String key = newKey();
@@ -413,7 +418,9 @@ class SecondCommitTests {
 			jdbc.update("UPDATE account SET balance = ? WHERE id = 1", balance);
 		}
 
-		/** Work under another transaction's claim, whose connection breaks at its pause. */
+		/**
+		 * Work under another transaction's claim, whose connection breaks at its pause.
+		 */
 		private final class Borrower {
 
 			final String key = newKey();

@@ -220,8 +220,8 @@ class LockMongoAutoConfigurationTests {
 			this.store.reset();
 			depositElsewhere(newer).join();
 		})).havingCause().isInstanceOf(LockUnavailableException.class));
-		await().untilAsserted(() -> assertThat(meters.find("lock.hold.blocked").counters()).map(Counter::count)
-			.containsExactly(1.0));
+		await().untilAsserted(
+				() -> assertThat(meters.find("lock.hold.blocked").counters()).map(Counter::count).containsExactly(1.0));
 	}
 
 	@Test

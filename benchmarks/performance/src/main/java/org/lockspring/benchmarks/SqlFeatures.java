@@ -289,7 +289,8 @@ final class SqlFeatures {
 	/** Return the application with the starter, and the settings of the README. */
 	private ApplicationContext ours(Site site, String... backend) {
 		String[] properties = Stream
-			.concat(Stream.of("spring.datasource.url=" + url(site), "lock.tables.initialize=always"), Stream.of(backend))
+			.concat(Stream.of("spring.datasource.url=" + url(site), "lock.tables.initialize=always"),
+					Stream.of(backend))
 			.toArray(String[]::new);
 		return site.application(
 				isJpa() ? List.of(LockingJpaApplication.class, LockedCalls.class) : List

@@ -156,8 +156,9 @@ public final class AutoCommitDataSource extends DelegatingDataSource {
 				return statements.get();
 			}
 			catch (DataAccessException ex) {
-				if (!repeatable.test(ex) || (ex instanceof TransactionConflictException conflict && conflict.isRefusal()) || deadline - System.nanoTime() < 0
-						|| Thread.currentThread().isInterrupted()) {
+				if (!repeatable.test(ex)
+						|| (ex instanceof TransactionConflictException conflict && conflict.isRefusal())
+						|| deadline - System.nanoTime() < 0 || Thread.currentThread().isInterrupted()) {
 					throw ex;
 				}
 				LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(MAX_PAUSE));

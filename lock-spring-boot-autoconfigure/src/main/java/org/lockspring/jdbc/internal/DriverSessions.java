@@ -26,8 +26,8 @@ public final class DriverSessions {
 	/**
 	 * The public types of the optional drivers, and the methods that this class calls.
 	 */
-	public static final Map<String, List<String>> DRIVERS = Map.of(MYSQL, List.of("getId", "getUser", "getProperties"), MARIADB,
-			List.of("getThreadId"));
+	public static final Map<String, List<String>> DRIVERS = Map.of(MYSQL, List.of("getId", "getUser", "getProperties"),
+			MARIADB, List.of("getThreadId"));
 
 	private static final List<Method> IDS = Stream.concat(find(MYSQL, "getId"), find(MARIADB, "getThreadId")).toList();
 
@@ -54,7 +54,9 @@ public final class DriverSessions {
 		return Objects.toString(call(USERS, connection), "");
 	}
 
-	/** Return a setting, or an empty string unless it is set, and the driver is MySQL's. */
+	/**
+	 * Return a setting, or an empty string unless it is set, and the driver is MySQL's.
+	 */
 	static String property(Connection connection, String name) throws SQLException {
 		return (call(PROPERTIES, connection) instanceof Properties all) ? all.getProperty(name, "") : "";
 	}

@@ -29,8 +29,8 @@ public enum DriverSetting {
 	/** Return the settings of a session's driver. Sends nothing. */
 	public static Set<DriverSetting> of(JdbcSession session) {
 		// MariaDB's driver shows its separate properties in its URL, and MySQL's does not
-		String url = session.url() + "&queryTimeoutKillsConnection="
-				+ session.withConnection((connection) -> DriverSessions.property(connection, "queryTimeoutKillsConnection"));
+		String url = session.url() + "&queryTimeoutKillsConnection=" + session
+			.withConnection((connection) -> DriverSessions.property(connection, "queryTimeoutKillsConnection"));
 		return Stream.of(values()).filter((setting) -> setting.isIn(url)).collect(Collectors.toSet());
 	}
 

@@ -57,7 +57,10 @@ final class ObservedTransaction {
 	/** A transaction of Spring that goes on after a commit or rollback by hand. */
 	private @Nullable TransactionStatus interrupted;
 
-	/** The {@link System#nanoTime} of the application's last statement, or of the wrapping. */
+	/**
+	 * The {@link System#nanoTime} of the application's last statement, or of the
+	 * wrapping.
+	 */
 	private long lastStatement = System.nanoTime();
 
 	ObservedTransaction(Connection target, Supplier<ConnectionRules> rules) {

@@ -12,9 +12,9 @@ public interface Claimant {
 	boolean isConfirmed();
 
 	/**
-	 * Return the {@link System#nanoTime} before the token's first claim. That may have been
-	 * undone, so a further claim must find no older token that was written since. Any
-	 * thread may call this.
+	 * Return the {@link System#nanoTime} before the token's first claim. That may have
+	 * been undone, so a further claim must find no older token that was written since.
+	 * Any thread may call this.
 	 * @return empty before the first claim, and once the token is committed
 	 */
 	OptionalLong uncommittedSince();

@@ -94,7 +94,8 @@ public final class TransactionState {
 	/**
 	 * Note that a transaction and its callbacks have ended.
 	 * @param outcome a status of {@link TransactionSynchronization}
-	 * @return its {@link Terminations#termination()}, or the exception of {@link #failCommit}
+	 * @return its {@link Terminations#termination()}, or the exception of
+	 * {@link #failCommit}
 	 */
 	public Optional<RuntimeException> ended(TransactionExecution transaction, int outcome) {
 		return of(transaction).map((tracked) -> {
@@ -113,7 +114,8 @@ public final class TransactionState {
 
 	/**
 	 * Run a check right before the driver's commit, if the application sends statements
-	 * until then, as JPA does. Flushing earlier would change the application's exceptions.
+	 * until then, as JPA does. Flushing earlier would change the application's
+	 * exceptions.
 	 */
 	public void repeatAfterFlush(Runnable check) {
 		active().ifPresent((tracked) -> tracked.repeatAfterFlush(check));
@@ -121,7 +123,8 @@ public final class TransactionState {
 
 	/**
 	 * Run those checks, because a connection is about to commit.
-	 * @param lastStatement the {@link System#nanoTime} of the application's last one there
+	 * @param lastStatement the {@link System#nanoTime} of the application's last one
+	 * there
 	 */
 	public void flushed(long lastStatement) {
 		TrackedTransaction tracked = innermost();

@@ -244,8 +244,7 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, InnoDbStamps s
 
 	private boolean insertAndUpdate(FenceClaim claim, Map<String, ?> row, boolean autoCommit) {
 		// An UPDATE without a row could lock a gap, and block the INSERT of others
-		if ((autoCommit || !this.session.dialect().has(SqlTrait.LOCKS_GAPS))
-				&& update(row)) {
+		if ((autoCommit || !this.session.dialect().has(SqlTrait.LOCKS_GAPS)) && update(row)) {
 			return true;
 		}
 		if (this.session.dialect().has(SqlTrait.LOCKS_GAPS) && DriverSetting.REPLAY.isIn(this.session.url())) {
@@ -258,7 +257,8 @@ public record FenceTable(JdbcSession session, OwnerColumn owners, InnoDbStamps s
 	}
 
 	private boolean update(Map<String, ?> row) {
-		return this.session.update(this.session.dialect().text(SqlText.FENCE_UPDATE).replace("{time}", stamp()), row) > 0;
+		return this.session.update(this.session.dialect().text(SqlText.FENCE_UPDATE).replace("{time}", stamp()),
+				row) > 0;
 	}
 
 	/** Return the expression for the time of a claim that changes its row. */

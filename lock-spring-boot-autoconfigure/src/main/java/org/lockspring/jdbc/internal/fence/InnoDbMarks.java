@@ -278,8 +278,11 @@ public final class InnoDbMarks implements MarkStatements {
 		static Stream<OpenMark> parse(SqlRow row) {
 			Matcher mark = FORMAT.matcher(row.text(0) + " " + row.text(1));
 			return mark.matches()
-					? Stream.of(new OpenMark(new Older(Long.parseLong(mark.group(1)), Integer.parseInt(mark.group(2)),
-							row.number(2), row.number(4) == 0), Integer.parseInt(mark.group(3)), row.number(5)))
+					? Stream.of(
+							new OpenMark(
+									new Older(Long.parseLong(mark.group(1)), Integer.parseInt(mark.group(2)),
+											row.number(2), row.number(4) == 0),
+									Integer.parseInt(mark.group(3)), row.number(5)))
 					: Stream.empty();
 		}
 

@@ -154,7 +154,8 @@ public final class JdbcClaims {
 
 	/** Claim in the thread's transaction, as {@link FenceTable#claimInTransaction}. */
 	public void claimInTransaction(FenceClaim claim, boolean hasRead, ClaimStatements statements, OptionalLong since) {
-		watch(List.of(claim), () -> statements.claimInTransaction(table().after(since), claim, hasRead, timeoutInTransaction()));
+		watch(List.of(claim),
+				() -> statements.claimInTransaction(table().after(since), claim, hasRead, timeoutInTransaction()));
 		this.blocked.claimed(claim);
 	}
 

@@ -99,7 +99,8 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		this.senders = new JdbcGuard(this, true, this.statements, null, false);
 	}
 
-	private JdbcGuard(JdbcGuard local, boolean sent, ClaimStatements statements, @Nullable Claimant claimant, boolean holding) {
+	private JdbcGuard(JdbcGuard local, boolean sent, ClaimStatements statements, @Nullable Claimant claimant,
+			boolean holding) {
 		this.dataSource = local.dataSource;
 		this.tables = local.tables;
 		this.namespace = local.namespace;
@@ -120,7 +121,8 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	@Override
 	public TransactionGuard forLease(Claimant claimant) {
 		return new JdbcGuard(this, this.sent,
-				this.claims.stale().map((stale) -> stale.claimsOf(claimant)).orElse(ClaimStatements.PLAIN), claimant, false);
+				this.claims.stale().map((stale) -> stale.claimsOf(claimant)).orElse(ClaimStatements.PLAIN), claimant,
+				false);
 	}
 
 	@Override
@@ -303,7 +305,8 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 	@Override
 	public void recordCommit(String resource, FencingToken token) {
 		// The main row has checked the origin of the token
-		this.claims.claimOn(this.dataSource, this.senders.begin(InnerCommits.of(resource), token), OptionalLong.empty());
+		this.claims.claimOn(this.dataSource, this.senders.begin(InnerCommits.of(resource), token),
+				OptionalLong.empty());
 	}
 
 	@Override
@@ -327,8 +330,9 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 
 	@Override
 	public boolean commitTrailingWrites(SortedMap<String, FencingToken> tokens, Function<String, OptionalLong> since) {
-		return TrailingWrites.commit(this.dataSource, this.tables, tokens.isEmpty() ? null : (transaction) -> tokens
-			.forEach((resource, token) -> this.claims.claimOn(transaction, begin(resource, token), since.apply(resource))));
+		return TrailingWrites.commit(this.dataSource, this.tables,
+				tokens.isEmpty() ? null : (transaction) -> tokens.forEach((resource, token) -> this.claims
+					.claimOn(transaction, begin(resource, token), since.apply(resource))));
 	}
 
 	/**
@@ -418,7 +422,9 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 		public List<OpenClaim> openClaims(List<Member> members, boolean hasRead) {
 			Witness witness = JdbcGuard.this.claims.claimJointly(beginAll(members), claimants(members), hasRead);
 			return (witness == null) ? List.of()
-					: members.stream().map((member) -> openClaim(member.resource(), member.token(), member.claimant(), witness)).toList();
+					: members.stream()
+						.map((member) -> openClaim(member.resource(), member.token(), member.claimant(), witness))
+						.toList();
 		}
 
 		@Override

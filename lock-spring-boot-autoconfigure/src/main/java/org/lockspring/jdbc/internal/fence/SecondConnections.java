@@ -37,13 +37,14 @@ public final class SecondConnections {
 	private final RoutedDatabases<Pool> pools;
 
 	public SecondConnections(DataSource dataSource, AutoCommitDataSource autoCommit, UnaryOperator<DataSource> derive) {
-		this.pools = new RoutedDatabases<>(dataSource, derive,
-				(application, own) -> own.equals(application)
-						? new Pool(autoCommit, new Semaphore(1), own, new Keepers(0), false)
-						: new Pool(autoCommit.on(own), new Semaphore(Integer.MAX_VALUE), own, new Keepers(MAX_KEPT), true));
+		this.pools = new RoutedDatabases<>(dataSource, derive, (application, own) -> own.equals(application)
+				? new Pool(autoCommit, new Semaphore(1), own, new Keepers(0), false)
+				: new Pool(autoCommit.on(own), new Semaphore(Integer.MAX_VALUE), own, new Keepers(MAX_KEPT), true));
 	}
 
-	/** Return whether the thread's database has a pool that the application cannot fill. */
+	/**
+	 * Return whether the thread's database has a pool that the application cannot fill.
+	 */
 	boolean hasOwnPool() {
 		return this.pools.current().derived();
 	}
@@ -94,7 +95,8 @@ public final class SecondConnections {
 		this.pools.closePools();
 	}
 
-	private record Pool(AutoCommitDataSource connections, Semaphore turns, DataSource source, Keepers keepers, boolean derived) {
+	private record Pool(AutoCommitDataSource connections, Semaphore turns, DataSource source, Keepers keepers,
+			boolean derived) {
 	}
 
 	/** Admits callers to the kept connections of one database. */

@@ -88,7 +88,8 @@ final class TerminationRights {
 
 	/** Return whether a session's driver tolerates that its connection is ended. */
 	boolean survivesTermination(JdbcSession session) {
-		return lacks(session, DriverSetting.FAILOVER, TakeoverObstacles.FAILOVER) && lacks(session, DriverSetting.REPLAY, TakeoverObstacles.FAILOVER);
+		return lacks(session, DriverSetting.FAILOVER, TakeoverObstacles.FAILOVER)
+				&& lacks(session, DriverSetting.REPLAY, TakeoverObstacles.FAILOVER);
 	}
 
 	/**

@@ -26,7 +26,8 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
  * @param setbacks answers {@link #hasHadSetback}
  */
 public record WitnessedClaim(Connection connection, Witness witness, JdbcSession session,
-		Consumer<DataSource> repetition, ConnectionHistory.@Nullable Mark mark, BooleanSupplier setbacks) implements JdbcOpenClaim {
+		Consumer<DataSource> repetition, ConnectionHistory.@Nullable Mark mark,
+		BooleanSupplier setbacks) implements JdbcOpenClaim {
 
 	@Override
 	public void repeat() {

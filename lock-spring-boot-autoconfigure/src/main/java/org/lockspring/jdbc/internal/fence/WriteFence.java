@@ -160,7 +160,8 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 
 	@Override
 	public boolean isCoveredByOuter(ManagedLease lease) {
-		return findGuard(lease).filter((guard) -> this.fence.commitsByHand(guard, lease).isCoveredByOuter()).isPresent();
+		return findGuard(lease).filter((guard) -> this.fence.commitsByHand(guard, lease).isCoveredByOuter())
+			.isPresent();
 	}
 
 	@Override

@@ -46,7 +46,9 @@ public final class BorrowedCommits {
 		return !isInOwner(current) && isCovered();
 	}
 
-	/** The same for a transaction that the thread has suspended, and that so outlasts it. */
+	/**
+	 * The same for a transaction that the thread has suspended, and that so outlasts it.
+	 */
 	public boolean isCoveredByOuter() {
 		return this.open != null && this.open.isOfThisThread() && isCovered();
 	}
@@ -114,8 +116,10 @@ public final class BorrowedCommits {
 	static LockOutcomeUnknownException unprotected(ManagedLease lease) {
 		lease.committed(false);
 		LockLostException lost = lose(lease);
-		return new LockOutcomeUnknownException(lost.getMessage()
-				+ ". The next holder may overwrite that commit, so check the data before you repeat the call", lost);
+		return new LockOutcomeUnknownException(
+				lost.getMessage()
+						+ ". The next holder may overwrite that commit, so check the data before you repeat the call",
+				lost);
 	}
 
 }

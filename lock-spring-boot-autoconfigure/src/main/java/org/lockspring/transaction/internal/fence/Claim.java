@@ -101,7 +101,8 @@ final class Claim {
 
 	/** Return {@code null} if this claim is borrowed, or has to be sent by itself. */
 	@Nullable JointGuard jointGuard() {
-		return (this.openClaims.containsKey(this.key) || this.claimant.uncommittedSince().isPresent()) ? null : this.guard.jointly();
+		return (this.openClaims.containsKey(this.key) || this.claimant.uncommittedSince().isPresent()) ? null
+				: this.guard.jointly();
 	}
 
 	/**

@@ -74,8 +74,8 @@ final class JointClaim {
 	private boolean passesChecks() {
 		// Other threads rely on the order of closing and waiting. A lost lease fails
 		// without a request, and a claim in doubt needs one of its own
-		if (this.owners.isEmpty()
-				|| this.owners.stream().anyMatch((each) -> each.crossesThreads() || each.isInDoubt() || !each.isValid())) {
+		if (this.owners.isEmpty() || this.owners.stream()
+			.anyMatch((each) -> each.crossesThreads() || each.isInDoubt() || !each.isValid())) {
 			return false;
 		}
 		this.owners.forEach(Claim::close);

@@ -17,7 +17,8 @@ import org.springframework.transaction.support.DefaultTransactionStatus;
  * this listener, the transaction fails only when it commits.
  * <p>
  * As the last listener, it also replaces the connection error of a transaction that a
- * successor has ended, and fails a commit that a successor may overwrite. An earlier one would hide that end from the others.
+ * successor has ended, and fails a commit that a successor may overwrite. An earlier one
+ * would hide that end from the others.
  *
  * @param terminations returns the exception for such a transaction, once
  */
