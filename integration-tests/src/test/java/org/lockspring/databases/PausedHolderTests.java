@@ -55,7 +55,13 @@ class PausedHolderTests {
 
 	enum Shape {
 
-		METHOD, FACADE, INSIDE, SEVERAL_KEYS, ONCE;
+		METHOD(1), FACADE(2), INSIDE(3), SEVERAL_KEYS(4), ONCE(5);
+
+		final int account;
+
+		Shape(int account) {
+			this.account = account;
+		}
 
 		void call(Instance instance, String key, Runnable work) {
 			switch (this) {
@@ -114,7 +120,7 @@ class PausedHolderTests {
 
 		/** Read the account of a shape, and return the step that writes it back. */
 		private static Runnable deposit(Instance instance, boolean jpa, Shape shape, int amount) {
-			int account = shape.ordinal() + 1;
+			int account = shape.account;
 			if (jpa) {
 				return JpaAccounts.add(instance, account, amount)::flush;
 			}

@@ -41,6 +41,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.ReflectionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 /**
@@ -61,7 +62,7 @@ class SecondCommitTests {
 		@Test
 		void innerCommitIsSeenIfTheOuterCommitIsARollback() {
 			assertOlderSnapshotIsRefused(Second.INNER,
-					(connection) -> catchThrowable(() -> on(connection).execute("SELECT 1 / 0")));
+					(connection) -> assertThatException().isThrownBy(() -> on(connection).execute("SELECT 1 / 0")));
 		}
 
 		@Override
@@ -206,7 +207,7 @@ class SecondCommitTests {
 		@Test
 		void rollbackSendsNoClaimIfTheInnerTransactionHasRolledBackToo() {
 			this.holder.fenced(newKey(), () -> transaction(this.holder).executeWithoutResult((outer) -> {
-				catchThrowable(() -> Second.INNER.run(this.holder, (jdbc) -> jdbc.execute("SELECT * FROM absent")));
+				assertThatException().isThrownBy(() -> Second.INNER.run(this.holder, (jdbc) -> jdbc.execute("SELECT * FROM absent")));
 				outer.setRollbackOnly();
 				this.sent.clear();
 			}));
@@ -244,9 +245,13 @@ class SecondCommitTests {
 				outer.setRollbackOnly();
 				this.holder.fenced(key, () -> {
 					int read = this.holder.balance(1);
-					// MySQL's deadlocks have the effect of this rollback
-					catchThrowable(() -> this.holder.jdbc()
-						.execute((this.engine == Engine.POSTGRESQL) ? "SELECT 1 / 0" : "ROLLBACK"));
+					if (this.engine == Engine.POSTGRESQL) {
+						assertThatException().isThrownBy(() -> this.holder.jdbc().execute("SELECT 1 / 0"));
+					}
+					else {
+						// As a deadlock does
+						this.holder.jdbc().execute("ROLLBACK");
+					}
 					gap.run();
 					second.run(this.holder, (jdbc) -> write(jdbc, read + 1));
 				});
