@@ -55,9 +55,8 @@ final class TakeoverPrograms implements ProgramFamily<Step> {
 	@Override
 	public Verdict check(Program<Step> program) {
 		Backend backend = program.get(Backend.class);
-		boolean jpa = Journal.usesJpa(Takeover.frame(program));
-		JournalRival rival = this.rivals.computeIfAbsent(backend, this::startRival);
-		JournalInstance holder = this.holders.computeIfAbsent(List.of(backend, jpa), (key) -> start(backend, jpa));
+		JournalRival rival = rival(backend);
+		JournalInstance holder = holder(backend, Journal.usesJpa(Takeover.frame(program)));
 		TakeoverSuccessor successor = new TakeoverSuccessor(program, rival);
 		TakeoverRun reference = new TakeoverRun(program, holder, null, null).run(rival);
 		TakeoverRun stalled = runLocked(program, holder, rival, successor);
@@ -76,6 +75,14 @@ final class TakeoverPrograms implements ProgramFamily<Step> {
 		}
 	}
 
+	JournalInstance holder(Backend backend, boolean jpa) {
+		return this.holders.computeIfAbsent(List.of(backend, jpa), (key) -> start(backend, jpa));
+	}
+
+	JournalRival rival(Backend backend) {
+		return this.rivals.computeIfAbsent(backend, this::startRival);
+	}
+
 	private JournalRival startRival(Backend backend) {
 		JournalRival rival = new JournalRival(this.database, start(backend, false, "lock.fencing.claim-timeout=3s"),
 				false, new SimpleAsyncTaskExecutor());
@@ -89,7 +96,6 @@ final class TakeoverPrograms implements ProgramFamily<Step> {
 	private JournalInstance start(Backend backend, boolean jpa, String... others) {
 		List<String> properties = new ArrayList<>(
 				this.databases.computeIfAbsent(backend, (key) -> this.database.create()));
-		properties.add("lock.fencing.jdbc.terminate-stale-transactions=true");
 		properties.addAll(List.of(others));
 		if (this.database == Database.POSTGRESQL) {
 			// With table scans, SERIALIZABLE transactions conflict on different rows
