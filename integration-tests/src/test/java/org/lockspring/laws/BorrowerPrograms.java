@@ -7,6 +7,7 @@ import java.util.Set;
 import javax.sql.DataSource;
 
 import org.lockspring.LockLostException;
+import org.lockspring.LockOutcomeUnknownException;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.laws.Borrower.Rival;
 import org.lockspring.laws.Borrower.Step;
@@ -94,16 +95,20 @@ record BorrowerPrograms(Database database, TakeoverPrograms applications) implem
 		if (run.failed.isEmpty()) {
 			return run.acknowledged.isEmpty() ? "unacknowledged" : "committed";
 		}
-		return run.failed.values().stream().anyMatch(BorrowerRun::isUnknown) ? "unknown" : "refused";
+		return run.failed.values().stream().anyMatch(BorrowerPrograms::isUnknown) ? "unknown" : "refused";
+	}
+
+	private static boolean isUnknown(RuntimeException failure) {
+		return BorrowerRun.reports(failure, LockOutcomeUnknownException.class);
 	}
 
 	private static boolean isLoss(RuntimeException failure) {
 		return (failure instanceof LockLostException || failure instanceof StaleFencingTokenException)
-				&& !BorrowerRun.isUnknown(failure);
+				&& !isUnknown(failure);
 	}
 
 	private static boolean isRefusal(RuntimeException failure) {
-		return isLoss(failure) || (failure instanceof ConcurrencyFailureException && !BorrowerRun.isUnknown(failure));
+		return isLoss(failure) || (failure instanceof ConcurrencyFailureException && !isUnknown(failure));
 	}
 
 	@Override

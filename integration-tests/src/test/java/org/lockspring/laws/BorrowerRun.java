@@ -3,14 +3,17 @@ package org.lockspring.laws;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 import javax.sql.DataSource;
 
+import org.lockspring.LockLostException;
 import org.lockspring.LockOutcomeUnknownException;
+import org.lockspring.core.LeaseTaskDecorator;
 import org.lockspring.laws.Borrower.Pause;
 import org.lockspring.laws.Borrower.Rival;
 import org.lockspring.laws.Borrower.Step;
@@ -18,7 +21,6 @@ import org.lockspring.laws.Journal.Access;
 import org.lockspring.laws.Journal.Level;
 import org.lockspring.laws.Journal.Outer;
 import org.lockspring.testing.CheckedThread;
-import org.lockspring.core.LeaseTaskDecorator;
 
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -94,15 +96,16 @@ final class BorrowerRun implements TransactionExecutionListener {
 		this.pauses.set(false);
 		this.laterTasks.forEach(BorrowerRun::onThread);
 		manager.getTransactionExecutionListeners().remove(this);
-		if (isUnknown(this.failure)) {
+		if (reports(this.failure, LockOutcomeUnknownException.class) || reports(this.failure, LockLostException.class)) {
 			// Spring commits a callback's SQL silently, so only the call can report on it
 			this.acknowledged.removeAll(this.callbacks);
 		}
 	}
 
-	static boolean isUnknown(RuntimeException failure) {
-		return failure != null && (failure instanceof LockOutcomeUnknownException
-				|| List.of(failure.getSuppressed()).stream().anyMatch(LockOutcomeUnknownException.class::isInstance));
+	/** A method's own exception has that of the lock as a suppressed one. */
+	static boolean reports(RuntimeException failure, Class<? extends RuntimeException> type) {
+		return failure != null
+				&& (type.isInstance(failure) || Stream.of(failure.getSuppressed()).anyMatch(type::isInstance));
 	}
 
 	private void section() {

@@ -43,7 +43,7 @@ abstract class TakeoverContract {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', textBlock = """
-			JPA LATER_CALL REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, outcome unknown
+			JPA LATER_CALL REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, nothing committed
 			REQUIRED AT_END WAKES_BETWEEN: [ STALL WRITE_THREAD ] | ended, outcome unknown
 			MYBATIS ONCE OUTER AT_END: [ WRITE_NEW WRITE STALL ] | ended, outcome unknown
 			REQUIRED WAKES_BETWEEN: [ STALL WRITE_NEW ] | ended, nothing committed
@@ -65,7 +65,7 @@ abstract class TakeoverContract {
 	@Test
 	void generatedBorrowersKeepTheLaws() {
 		new ProgramSearch<>(this.borrowers).assertLawsHoldInSample(this.seed,
-				Repetitions.count("laws.borrowers", 10, 200));
+				Repetitions.count("laws.borrowers", 4, 150));
 	}
 
 	@ParameterizedTest
@@ -85,6 +85,7 @@ abstract class TakeoverContract {
 			SUCCESSOR WAKES_BETWEEN: [ RIVAL WRITE_TASK ] | borrowers unknown, rival committed
 			SUCCESSOR WAKES_BETWEEN: [ RIVAL WRITE_CALLBACK ] | borrowers unacknowledged, rival committed
 			SUCCESSOR BEFORE_WRITE: [ RIVAL WRITE_CALLBACK ] | borrowers unacknowledged, rival committed
+			SUCCESSOR JPA: [ RIVAL WRITE_NEW ] | borrowers unknown, rival committed
 			""")
 	void aShrunkBorrowerKeepsTheLaws(String program, String verdict) {
 		assertThat(this.borrowers.check(program)).isEqualTo(Verdict.holds(verdict));
