@@ -82,7 +82,6 @@ abstract class JournalContract {
 			AFTER_COMMIT: [ LOSE WRITE_NEW RIVAL WRITE ] | outcome unknown
 			WITH AFTER_COMMIT: LOSE RIVAL [ WRITE ] | lost, nothing committed
 			LEADER OUTER: LOSE RIVAL [ WRITE ] | skipped: not the leader
-			LEADER OUTER: [ READ LOSE RIVAL WRITE ] | serial
 			WITH OUTER: LOSE RIVAL [ WRITE ] | lost, nothing committed
 			LATER_CALL OVERTAKEN REQUIRED: [ ] | lost, nothing committed
 			LOCKED_TRANSACTION OVERTAKEN REQUIRED: [ WRITE ] | lost, nothing committed
@@ -117,6 +116,13 @@ abstract class JournalContract {
 			""")
 	void aShrunkProgramKeepsTheLaws(String program, String verdict) {
 		assertThat(this.programs.check(program)).isEqualTo(Verdict.holds(verdict));
+	}
+
+	@Test
+	void aLeaderInAnOpenTransactionBlocksItsRivalOrIsEnded() {
+		// H2 has no takeovers
+		aShrunkProgramKeepsTheLaws("LEADER OUTER: [ READ LOSE RIVAL WRITE ]",
+				(this.database == Database.H2) ? "serial" : "lost, nothing committed");
 	}
 
 	@Test
@@ -174,17 +180,18 @@ abstract class JournalContract {
 	@Test
 	void aMethodWhoseClaimTimesOutDoesNotRun() {
 		JournalRival rival = freshRival();
-		JournalInstance older = this.programs.instance(Backend.REDIS, Setup.DEFAULTS, false);
+		JournalInstance other = this.programs.instance(Backend.REDIS, Setup.DEFAULTS, false);
 		AtomicBoolean ran = new AtomicBoolean();
-		try (LockLease lease = older.locks().acquire(REQUEST)) {
-			older.transaction(Propagation.REQUIRED).executeWithoutResult((status) -> {
-				rival.evict(Backend.REDIS);
-				start(() -> assertThatRuntimeException()
-					.isThrownBy(
-							() -> rival.instance().get(JournalApplication.Declaring.class).correct(() -> ran.set(true)))
-					.isInstanceOfAny(LockUnavailableException.class, DataAccessException.class)).assertSucceeds();
-			});
-		}
+		String name = other.locks().execute(REQUEST, LockLease::name);
+		other.settle();
+		// No takeover ends a transaction that holds no lock
+		other.transaction(Propagation.REQUIRED).executeWithoutResult((status) -> {
+			assertThat(new JdbcTemplate(other.get(DataSource.class))
+				.queryForList("SELECT token FROM lock_fence WHERE resource = ? FOR UPDATE", name)).hasSize(1);
+			start(() -> assertThatRuntimeException()
+				.isThrownBy(() -> rival.instance().get(JournalApplication.Declaring.class).correct(() -> ran.set(true)))
+				.isInstanceOfAny(LockUnavailableException.class, DataAccessException.class)).assertSucceeds();
+		});
 		assertThat(ran).isFalse();
 	}
 
