@@ -85,7 +85,7 @@ abstract class TakeoverContract {
 			SUCCESSOR WAKES_BETWEEN: [ RIVAL WRITE_TASK ] | borrowers unknown, rival committed
 			SUCCESSOR WAKES_BETWEEN: [ RIVAL WRITE_CALLBACK ] | borrowers unacknowledged, rival committed
 			SUCCESSOR BEFORE_WRITE: [ RIVAL WRITE_CALLBACK ] | borrowers unacknowledged, rival committed
-			SUCCESSOR JPA: [ RIVAL WRITE_NEW ] | borrowers unknown, rival committed
+			SUCCESSOR JPA: [ RIVAL WRITE_NEW ] | borrowers refused, rival committed
 			""")
 	void aShrunkBorrowerKeepsTheLaws(String program, String verdict) {
 		assertThat(this.borrowers.check(program)).isEqualTo(Verdict.holds(verdict));
