@@ -13,9 +13,11 @@ import org.lockspring.laws.Borrower.Rival;
 import org.lockspring.laws.Borrower.Step;
 import org.lockspring.laws.Journal.Access;
 import org.lockspring.laws.Journal.Backend;
+import org.lockspring.transaction.internal.fence.TransactionFence;
 
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /**
  * Runs {@link Borrower} programs, and checks that no acknowledged commit is lost.
@@ -54,6 +56,9 @@ record BorrowerPrograms(Database database, TakeoverPrograms applications) implem
 
 	private static Verdict run(Program<Step> program, JournalInstance holder, JournalRival other) {
 		other.reset();
+		// A method claims ahead once it has had a borrower, and this is another method now
+		Object planner = ReflectionTestUtils.getField(holder.get(TransactionFence.class), "planner");
+		((Set<?>) ReflectionTestUtils.getField(planner, "shared")).clear();
 		BorrowerRival rival;
 		BorrowerRun run;
 		try (JournalEntry entry = new JournalEntry(Borrower.frame(program), holder)) {

@@ -141,7 +141,9 @@ final class BorrowerRun implements TransactionExecutionListener {
 				}
 			}
 		}
-		this.hasGap |= step == Step.FAIL || step == Step.ROLLBACK || step == Step.BREAK;
+		// A borrower may repeat the claim, and so close the gap
+		this.hasGap = step == Step.FAIL || step == Step.ROLLBACK || step == Step.BREAK
+				|| (this.hasGap && step == Step.RIVAL);
 	}
 
 	private void attempt(String letter, Runnable write) {
