@@ -109,7 +109,7 @@ class BlockedKeyTests {
 
 		@BeforeAll
 		void startApplications() {
-			this.stalled = start("jdbc");
+			this.stalled = closeAtTheEnd(new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
 			HikariDataSource pool = Disguise.pool(this.database, this.sent);
 			pool.setMaximumPoolSize(2);
 			this.healthy = closeAtTheEnd(new Instance(pool, "jdbc", "lock.fencing.claim-timeout=" + CLAIM_TIMEOUT));
@@ -146,7 +146,7 @@ class BlockedKeyTests {
 				assertThat(log.lines().filter((line) -> line.contains("WARN") && line.contains(key))).singleElement()
 					.asString()
 					.contains("is blocked",
-							(this.engine != null) ? "terminate-stale-transactions=true" : "ABORT_SESSION");
+							(this.engine != null) ? "No takeover applies" : "ABORT_SESSION");
 			}
 
 			// On H2, the database's own limit would end the wait

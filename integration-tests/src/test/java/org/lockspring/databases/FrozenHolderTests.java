@@ -116,8 +116,8 @@ class FrozenHolderTests {
 
 		@BeforeAll
 		void startApplications() {
-			this.frozen = start("jdbc");
-			this.healthy = closeAtTheEnd(new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM,
+			this.frozen = closeAtTheEnd(new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
+			this.healthy = closeAtTheEnd(new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM, Instance.NO_TAKEOVERS,
 					"management.endpoint.locks.show-keys=never"));
 			// From its second call on, a method claims only in its transaction
 			this.frozen.methods().now(newKey(), Methods.NOTHING);
@@ -138,7 +138,7 @@ class FrozenHolderTests {
 			assertThat(endpoint.lock(SecurityContext.NONE, newKey())).isNull();
 			String warning = warning(output, key);
 			if (this.engine != null) {
-				assertThat(warning).contains("until that ends. Set " + TAKEOVERS + "=true");
+				assertThat(warning).contains("until that ends. Takeovers are off. Remove " + Instance.NO_TAKEOVERS);
 			}
 
 			follow(warning);
@@ -244,14 +244,14 @@ class FrozenHolderTests {
 		@Test
 		void takeoversAreNotAdvisedIfTheyAreOn(CapturedOutput output) {
 			Instance taking = closeAtTheEnd(
-					new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM, TAKEOVERS + "=true"));
+					new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM));
 			String key = newKey();
 			// Its instance has no takeovers, so its transaction has no mark
 			Holder holder = this.callers.hold((pause) -> this.frozen.methods().now(key, pause));
 			taking.expire(key);
 			Throwable failure = catchThrowable(() -> taking.methods().now(key, Methods.NOTHING));
 			assertThat(failure.getMessage() + warning(output, key)).contains("then end it with")
-				.doesNotContain(TAKEOVERS + "=true");
+				.doesNotContain(TAKEOVERS);
 			holder.rollBack();
 		}
 

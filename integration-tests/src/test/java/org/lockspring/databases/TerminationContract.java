@@ -40,8 +40,8 @@ abstract class TerminationContract extends DatabaseFixture {
 
 	@BeforeAll
 	void startApplications() {
-		this.stalled = terminating(Disguise.pool(this.database, this.sent));
-		this.successor = terminating(Disguise.pool(this.database, this.sent));
+		this.stalled = withDefaults(Disguise.pool(this.database, this.sent));
+		this.successor = withDefaults(Disguise.pool(this.database, this.sent));
 	}
 
 	@Test
@@ -125,10 +125,15 @@ abstract class TerminationContract extends DatabaseFixture {
 		});
 	}
 
+	/** Start an instance that asks for takeovers, and so reports what prevents them. */
 	Instance terminating(HikariDataSource pool, String... properties) {
-		String[] common = { "lock.fencing.claim-timeout=1s", "lock.fencing.jdbc.terminate-stale-transactions=true" };
+		return withDefaults(pool,
+				StringUtils.addStringToArray(properties, "lock.fencing.jdbc.terminate-stale-transactions=true"));
+	}
+
+	private Instance withDefaults(HikariDataSource pool, String... properties) {
 		Instance instance = closeAtTheEnd(
-				new Instance(pool, "jdbc", StringUtils.concatenateStringArrays(common, properties)));
+				new Instance(pool, "jdbc", StringUtils.addStringToArray(properties, "lock.fencing.claim-timeout=1s")));
 		// From its second call on, a method claims only in its transaction
 		instance.methods().now(newKey(), Methods.NOTHING);
 		instance.methods().waitingWithTimeout(newKey(), Methods.NOTHING);

@@ -61,8 +61,11 @@ class RollingTakeoverTests {
 
 	private static Ledger start(Path library, List<String> properties, boolean takeovers) {
 		List<String> all = new ArrayList<>(properties);
-		all.addAll(List.of("lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc", "lock.jdbc.timeout=30s",
-				"lock.fencing.jdbc.terminate-stale-transactions=" + takeovers));
+		all.addAll(List.of("lock.efficiency.backend=jdbc", "lock.correctness.backend=jdbc", "lock.jdbc.timeout=30s"));
+		// The two have opposite defaults
+		if (takeovers != library.equals(Release.CURRENT)) {
+			all.add("lock.fencing.jdbc.terminate-stale-transactions=" + takeovers);
+		}
 		return new Ledger(library, all);
 	}
 

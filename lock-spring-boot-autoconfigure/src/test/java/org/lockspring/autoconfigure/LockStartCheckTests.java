@@ -211,7 +211,7 @@ class LockStartCheckTests {
 					.asString()
 					.contains(" INFO ")
 					.endsWith("Locks in namespace 'shop': EFFICIENCY in 'redis', CORRECTNESS in 'redis'. "
-							+ "Fenced under CORRECTNESS: JDBC transactions. Takeovers are off "
+							+ "Fenced under CORRECTNESS: JDBC transactions. Takeovers are on where the route to the database is safe "
 							+ "(lock.fencing.jdbc.terminate-stale-transactions). Only applications of this name share these "
 							+ "locks: to share them with others, set the same lock.namespace in all");
 				assertThat(assumptions.unmet()).isEmpty();
@@ -264,6 +264,8 @@ class LockStartCheckTests {
 		this.withDatabase.withPropertyValues(property + "=true")
 			.run((context) -> assertThat(output)
 				.contains("Takeovers are on where the database supports them (" + property + ")"));
+		this.withDatabase.withPropertyValues("lock.correctness.backend=memory")
+			.run((context) -> assertThat(output).contains("Takeovers are off (" + property + ")"));
 	}
 
 	@Test
