@@ -1,5 +1,7 @@
 package org.lockspring.jdbc.internal;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,11 +28,11 @@ public enum DriverSetting {
 		this.url = Pattern.compile(url);
 	}
 
-	/** Return the settings of a session's driver. Sends nothing. */
-	public static Set<DriverSetting> of(JdbcSession session) {
+	/** Return the settings of a connection's driver. Sends nothing. */
+	public static Set<DriverSetting> of(Connection connection) throws SQLException {
 		// MariaDB's driver shows its separate properties in its URL, and MySQL's does not
-		String url = session.url() + "&queryTimeoutKillsConnection=" + session
-			.withConnection((connection) -> DriverSessions.property(connection, "queryTimeoutKillsConnection"));
+		String url = ConnectionWrapper.beneath(connection).getMetaData().getURL() + "&queryTimeoutKillsConnection="
+				+ DriverSessions.property(connection, "queryTimeoutKillsConnection");
 		return Stream.of(values()).filter((setting) -> setting.isIn(url)).collect(Collectors.toSet());
 	}
 

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -45,9 +46,11 @@ import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.PreparedStatementCallback;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.jdbc.support.SQLExceptionTranslator;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Runs statements on the connection that a data source has for the calling thread. Its
@@ -103,6 +106,19 @@ public final class JdbcSession implements TransactionSession {
 		JdbcSession session = new JdbcSession(dataSource, database(connection, tables), timeout);
 		session.url = url(connection);
 		return session;
+	}
+
+	/** Run statements on a {@link BorrowedConnection}, without any transaction's timeout. */
+	public static <T> T borrow(Connection connection, SqlDatabase database, Function<JdbcSession, T> statements) {
+		DataSource single = new BorrowedConnection(connection);
+		// An unbound data source would add a callback to the transaction each time
+		TransactionSynchronizationManager.bindResource(single, new ConnectionHolder(connection));
+		try {
+			return statements.apply(new JdbcSession(single, database));
+		}
+		finally {
+			TransactionSynchronizationManager.unbindResource(single);
+		}
 	}
 
 	public static int seconds(Duration timeout) {

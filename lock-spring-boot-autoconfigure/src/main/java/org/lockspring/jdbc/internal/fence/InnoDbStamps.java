@@ -15,7 +15,7 @@ import org.springframework.dao.TransientDataAccessException;
  * Chooses the time with which a claim stamps its row on MySQL and MariaDB. The usual one
  * is the start of the statement, but {@link OlderWrites} needs a time after its wait.
  */
-final class InnoDbStamps {
+public final class InnoDbStamps {
 
 	private static final Log logger = LogFactory.getLog(InnoDbStamps.class);
 

@@ -87,7 +87,7 @@ final class MarkSupport {
 						&& session.classify(error) == SqlError.ABORTED)) {
 			throw ex;
 		}
-		return new Answer(obstacle.on("The error is: " + TerminationRights.reason(ex)),
+		return new Answer(obstacle.on("The error is: " + TakeoverObstacles.reason(ex)),
 				ClaimDeadline.after(REFUSAL_MEMORY));
 	}
 

@@ -14,7 +14,6 @@ import java.util.function.Predicate;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.jdbc.internal.BorrowedConnection;
 import org.lockspring.jdbc.internal.ConnectionHistory;
 import org.lockspring.jdbc.internal.ConnectionLocks;
 import org.lockspring.jdbc.internal.JdbcSession;
@@ -265,7 +264,7 @@ final class MarkedTransaction implements TerminableTransaction {
 	}
 
 	private boolean call(Connection connection, Predicate<JdbcSession> work) {
-		return BorrowedConnection.call(connection, this.database, work::test);
+		return JdbcSession.borrow(connection, this.database, work::test);
 	}
 
 }

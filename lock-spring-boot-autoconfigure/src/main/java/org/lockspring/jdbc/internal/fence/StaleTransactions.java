@@ -144,7 +144,7 @@ public final class StaleTransactions {
 	/** Return why no termination has ended a blockage, and what would let it. */
 	String remedy(DataAccessException timeout) {
 		if (timeout.getCause() instanceof RuntimeException search) {
-			return TerminationSettings.PROPERTY + " cannot end it: " + TerminationRights.reason(search);
+			return TerminationSettings.PROPERTY + " cannot end it: " + TakeoverObstacles.reason(search);
 		}
 		return this.rights.recentDenial()
 			.map((denied) -> TerminationSettings.PROPERTY + " may not end it (" + denied.evidence() + "): "

@@ -13,6 +13,8 @@ import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
+import org.springframework.core.NestedExceptionUtils;
+
 /**
  * Tells the application what prevents its takeovers. That is a warning only if it has
  * asked for them. Otherwise, it is an INFO, until a key is blocked.
@@ -79,6 +81,10 @@ final class TakeoverObstacles {
 		return of(name, "takeovers are off, so stalled holders block their keys: " + reason, remedy);
 	}
 
+	static String reason(Exception error) {
+		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
+	}
+
 	void found(Report obstacle) {
 		this.latest = obstacle;
 		tell(obstacle);
@@ -94,7 +100,7 @@ final class TakeoverObstacles {
 	}
 
 	void spareConnectionFailed(Exception error) {
-		tell(NO_SPARE_CONNECTION.on("The error is: " + TerminationRights.reason(error)));
+		tell(NO_SPARE_CONNECTION.on("The error is: " + reason(error)));
 	}
 
 	/** Describe the latest obstacle, for the message about a blocked key. */

@@ -23,7 +23,6 @@ import org.lockspring.jdbc.internal.UnusableTableException;
 import org.lockspring.sql.internal.ConnectionErrors;
 import org.lockspring.sql.internal.FenceClaim;
 
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.UncategorizedSQLException;
 
@@ -122,7 +121,7 @@ final class TerminationRights {
 	}
 
 	private boolean lacks(JdbcSession session, DriverSetting setting, Report report) {
-		boolean present = Memo.in(this.drivers, session.url(), (absent) -> DriverSetting.of(session)).contains(setting);
+		boolean present = Memo.in(this.drivers, session.url(), (absent) -> session.withConnection(DriverSetting::of)).contains(setting);
 		if (present) {
 			this.obstacles.found(report);
 		}
@@ -187,15 +186,11 @@ final class TerminationRights {
 	LockUnavailableException refusal(FenceClaim claim, DataAccessException error) {
 		doubtMarks();
 		String cause = "Lock %s could not be claimed: %s".formatted(LockRequest.describe(claim.resource()),
-				reason(error));
+				TakeoverObstacles.reason(error));
 		this.reporter.report(REFUSED.on(cause));
 		LockUnavailableException refusal = new LockUnavailableException(cause + ". " + POSSIBLE_CAUSE, error, true);
 		refusal.addSuppressed(new AlreadyLogged());
 		return refusal;
-	}
-
-	static String reason(Exception error) {
-		return String.valueOf(NestedExceptionUtils.getMostSpecificCause(error).getMessage()).replaceAll("\\s+", " ");
 	}
 
 	/** Note that a transaction has returned its connection before it passed its gate. */

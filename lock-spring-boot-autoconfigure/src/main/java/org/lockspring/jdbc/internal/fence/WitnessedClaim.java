@@ -64,7 +64,7 @@ public record WitnessedClaim(Connection connection, Witness witness, JdbcSession
 
 	@Override
 	public ClaimStatus statusAfterCommit(Connection committed, BooleanSupplier confirmed) {
-		return BorrowedConnection.call(committed, this.session.database(), (after) -> {
+		return JdbcSession.borrow(committed, this.session.database(), (after) -> {
 			try {
 				return this.witness.ask(after, confirmed);
 			}
