@@ -145,8 +145,7 @@ class BlockedKeyTests {
 			for (String key : keys) {
 				assertThat(log.lines().filter((line) -> line.contains("WARN") && line.contains(key))).singleElement()
 					.asString()
-					.contains("is blocked",
-							(this.engine != null) ? "No takeover applies" : "ABORT_SESSION");
+					.contains("is blocked", (this.engine != null) ? "No takeover applies" : "ABORT_SESSION");
 			}
 
 			// On H2, the database's own limit would end the wait

@@ -24,7 +24,8 @@ class ClaimTimeoutAdviceTests {
 	@Test
 	@UsesServer("mysql")
 	void mySqlIsNotAdvisedSettingsOfPostgreSql() throws SQLException {
-		assertThat(refusal(Engine.MYSQL.freshDatabase(), false)).contains("Remove " + TAKEOVERS + "=false", "neighboring key")
+		assertThat(refusal(Engine.MYSQL.freshDatabase(), false))
+			.contains("Remove " + TAKEOVERS + "=false", "neighboring key")
 			.doesNotContain("PostgreSQL", "idle_in_transaction");
 	}
 

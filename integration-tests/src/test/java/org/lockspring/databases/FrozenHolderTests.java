@@ -117,8 +117,8 @@ class FrozenHolderTests {
 		@BeforeAll
 		void startApplications() {
 			this.frozen = closeAtTheEnd(new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
-			this.healthy = closeAtTheEnd(new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM, Instance.NO_TAKEOVERS,
-					"management.endpoint.locks.show-keys=never"));
+			this.healthy = closeAtTheEnd(new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM,
+					Instance.NO_TAKEOVERS, "management.endpoint.locks.show-keys=never"));
 			// From its second call on, a method claims only in its transaction
 			this.frozen.methods().now(newKey(), Methods.NOTHING);
 		}
@@ -243,8 +243,7 @@ class FrozenHolderTests {
 
 		@Test
 		void takeoversAreNotAdvisedIfTheyAreOn(CapturedOutput output) {
-			Instance taking = closeAtTheEnd(
-					new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM));
+			Instance taking = closeAtTheEnd(new Instance(Instance.pool(this.database, 4), "jdbc", SHORT_CLAIM));
 			String key = newKey();
 			// Its instance has no takeovers, so its transaction has no mark
 			Holder holder = this.callers.hold((pause) -> this.frozen.methods().now(key, pause));

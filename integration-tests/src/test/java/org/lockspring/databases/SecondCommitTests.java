@@ -207,7 +207,8 @@ class SecondCommitTests {
 		@Test
 		void rollbackSendsNoClaimIfTheInnerTransactionHasRolledBackToo() {
 			this.holder.fenced(newKey(), () -> transaction(this.holder).executeWithoutResult((outer) -> {
-				assertThatException().isThrownBy(() -> Second.INNER.run(this.holder, (jdbc) -> jdbc.execute("SELECT * FROM absent")));
+				assertThatException()
+					.isThrownBy(() -> Second.INNER.run(this.holder, (jdbc) -> jdbc.execute("SELECT * FROM absent")));
 				outer.setRollbackOnly();
 				this.sent.clear();
 			}));

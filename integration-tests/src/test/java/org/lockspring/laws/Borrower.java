@@ -13,7 +13,6 @@ import org.lockspring.laws.Journal.Level;
 import org.lockspring.laws.Journal.Mode;
 import org.lockspring.laws.Journal.Outer;
 import org.lockspring.laws.Journal.Own;
-import org.lockspring.laws.Takeover.Key;
 import org.lockspring.laws.Takeover.Waking;
 
 /**
@@ -24,7 +23,7 @@ import org.lockspring.laws.Takeover.Waking;
 final class Borrower {
 
 	static final List<Class<? extends Enum<?>>> DIMENSIONS = List.of(Rival.class, Access.class, Backend.class,
-			Entry.class, Outer.class, Own.class, Level.class, Key.class, Pause.class, Waking.class);
+			Entry.class, Outer.class, Own.class, Level.class, Takeover.Key.class, Pause.class, Waking.class);
 
 	private Borrower() {
 	}
@@ -114,8 +113,7 @@ final class Borrower {
 
 	static boolean isValid(Program<Step> program) {
 		return Journal.isValid(frame(program)) && program.has(Outer.NOTHING, Outer.OUTER)
-				&& program.has(Own.UNDECLARED, Own.REQUIRED)
-				&& Collections.frequency(program.under(), Step.RIVAL) == 1
+				&& program.has(Own.UNDECLARED, Own.REQUIRED) && Collections.frequency(program.under(), Step.RIVAL) == 1
 				&& Stream.of(
 						// These leases have claimed before an older holder could
 						program.has(Entry.WITH, Entry.LEADER, Entry.SENDER),

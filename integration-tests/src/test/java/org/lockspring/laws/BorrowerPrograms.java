@@ -56,7 +56,8 @@ record BorrowerPrograms(Database database, TakeoverPrograms applications) implem
 
 	private static Verdict run(Program<Step> program, JournalInstance holder, JournalRival other) {
 		other.reset();
-		// A method claims ahead once it has had a borrower, and this is another method now
+		// A method claims ahead once it has had a borrower, and this is another method
+		// now
 		Object planner = ReflectionTestUtils.getField(holder.get(TransactionFence.class), "planner");
 		((Set<?>) ReflectionTestUtils.getField(planner, "shared")).clear();
 		BorrowerRival rival;
@@ -93,7 +94,8 @@ record BorrowerPrograms(Database database, TakeoverPrograms applications) implem
 		if (!disturbed && !run.failed.isEmpty()) {
 			return Verdict.violates("progress", detail);
 		}
-		return Verdict.holds("borrowers %s, rival %s".formatted(outcome(run), rival.acknowledged ? "committed" : "not"));
+		return Verdict
+			.holds("borrowers %s, rival %s".formatted(outcome(run), rival.acknowledged ? "committed" : "not"));
 	}
 
 	private static String outcome(BorrowerRun run) {

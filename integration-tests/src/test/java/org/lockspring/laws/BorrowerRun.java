@@ -96,7 +96,8 @@ final class BorrowerRun implements TransactionExecutionListener {
 		this.pauses.set(false);
 		this.laterTasks.forEach(BorrowerRun::onThread);
 		manager.getTransactionExecutionListeners().remove(this);
-		if (reports(this.failure, LockOutcomeUnknownException.class) || reports(this.failure, LockLostException.class)) {
+		if (reports(this.failure, LockOutcomeUnknownException.class)
+				|| reports(this.failure, LockLostException.class)) {
 			// Spring commits a callback's SQL silently, so only the call can report on it
 			this.acknowledged.removeAll(this.callbacks);
 		}

@@ -79,8 +79,8 @@ final class LenderFaults {
 		// On the holder's thread, these statements would be under its lock
 		CheckedThread administrator = new CheckedThread(() -> {
 			if (isConnected()) {
-				this.server.execute(
-						(this.innoDb ? "KILL %d" : "SELECT pg_terminate_backend(%d)").formatted(this.connection));
+				this.server
+					.execute((this.innoDb ? "KILL %d" : "SELECT pg_terminate_backend(%d)").formatted(this.connection));
 				await().pollInSameThread()
 					.pollDelay(Duration.ZERO)
 					.pollInterval(Duration.ofMillis(2))

@@ -264,7 +264,7 @@ class LockStartCheckTests {
 		this.withDatabase.withPropertyValues(property + "=true")
 			.run((context) -> assertThat(output)
 				.contains("Takeovers are on where the database supports them (" + property + ")"));
-		this.withDatabase.withPropertyValues("lock.correctness.backend=memory")
+		this.withDatabase.withPropertyValues(property + "=false")
 			.run((context) -> assertThat(output).contains("Takeovers are off (" + property + ")"));
 	}
 

@@ -108,7 +108,9 @@ public final class JdbcSession implements TransactionSession {
 		return session;
 	}
 
-	/** Run statements on a {@link BorrowedConnection}, without any transaction's timeout. */
+	/**
+	 * Run statements on a {@link BorrowedConnection}, without any transaction's timeout.
+	 */
 	public static <T> T borrow(Connection connection, SqlDatabase database, Function<JdbcSession, T> statements) {
 		DataSource single = new BorrowedConnection(connection);
 		// An unbound data source would add a callback to the transaction each time

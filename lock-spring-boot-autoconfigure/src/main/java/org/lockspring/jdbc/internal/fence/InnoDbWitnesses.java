@@ -129,8 +129,8 @@ final class InnoDbWitnesses {
 		/** A new row can wait for a gap that another key's transaction has locked. */
 		private boolean writeAlone(FenceClaim claim, ClaimAdditions additions) {
 			Map<String, Object> parameters = claim.parameters(Integer.MAX_VALUE);
-			JdbcSession brief = this.session.withConnection(DriverSetting::of).contains(DriverSetting.FATAL_TIMEOUT) ? this.session
-					: this.session.withTimeout(MarkStatements.GRACE);
+			JdbcSession brief = this.session.withConnection(DriverSetting::of).contains(DriverSetting.FATAL_TIMEOUT)
+					? this.session : this.session.withTimeout(MarkStatements.GRACE);
 			this.blocked = this.blocked || !InnoDbMarks.completes(this.session, () -> brief
 				.update(additions.insertAlone(), ClaimAdditions.of(List.of(), parameters).and(additions).parameters()));
 			return !this.blocked;

@@ -121,7 +121,8 @@ final class TerminationRights {
 	}
 
 	private boolean lacks(JdbcSession session, DriverSetting setting, Report report) {
-		boolean present = Memo.in(this.drivers, session.url(), (absent) -> session.withConnection(DriverSetting::of)).contains(setting);
+		boolean present = Memo.in(this.drivers, session.url(), (absent) -> session.withConnection(DriverSetting::of))
+			.contains(setting);
 		if (present) {
 			this.obstacles.found(report);
 		}
