@@ -52,7 +52,7 @@ class SafeRouteTests {
 			Instance second = closeAtTheEnd(new Instance(Instance.pool(this.database, 2), "memory", BRIEF_CLAIMS));
 			String key = newKey();
 			Holder holder = this.callers.hold((pause) -> first.methods().now(key, pause));
-			assertBlocked(second, key, output, "share no store");
+			assertBlocked(second, key, output, "off for locks in memory");
 			holder.commit();
 		}
 

@@ -382,6 +382,31 @@ class SecondCommitTests {
 			}
 		}
 
+		/** Without takeovers, nothing else asks about the lender before such a commit. */
+		@ParameterizedTest(name = "in a callback: {0}")
+		@ValueSource(booleans = { false, true })
+		void unmanagedWriteThatWouldOverwriteTheSuccessorIsRolledBack(boolean inCallback) {
+			try (Instance plain = new Instance(Instance.pool(this.database, 4), "jdbc", Instance.NO_TAKEOVERS)) {
+				Borrower borrower = new Borrower(plain, (pause) -> {
+					Consumer<JdbcTemplate> late = (jdbc) -> {
+						pause.run();
+						write(jdbc, 1);
+					};
+					if (inCallback) {
+						Second.INNER.run(plain, (jdbc) -> ProxyTests.Fixture.afterCommit(() -> late.accept(jdbc)));
+					}
+					else {
+						Second.BY_HAND.run(plain, late);
+					}
+				});
+				this.other.expire(borrower.key);
+				this.other.methods().now(borrower.key, () -> write(this.other.jdbc(), this.other.balance(1) + 10));
+				borrower.resume();
+				assertThat(borrower.call.caller().outcome()).isPresent();
+				assertThat(this.other.balance(1)).isEqualTo(10);
+			}
+		}
+
 		/** Spring commits such SQL while it cleans up, and hides the exception. */
 		@Test
 		void afterCommitSqlThatASuccessorMayOverwriteEndsTheLease() {

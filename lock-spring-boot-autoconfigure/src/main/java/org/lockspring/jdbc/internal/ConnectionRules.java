@@ -36,7 +36,10 @@ public interface ConnectionRules {
 	 */
 	List<ManagedLease> claimBeforeCommit(Connection connection, List<ManagedLease> leases);
 
-	/** After such a commit, fail unless that other claim has lasted. */
+	/** Fail unless that other claim has lasted until the connection's last write. */
+	void checkCovered(Connection connection, ManagedLease lease);
+
+	/** The same after the commit. */
 	void confirmCovered(Connection committed, ManagedLease lease);
 
 	/**

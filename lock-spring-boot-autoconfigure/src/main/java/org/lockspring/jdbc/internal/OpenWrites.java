@@ -85,6 +85,7 @@ final class OpenWrites {
 			this.unfenced.check();
 			this.covered.addAll(this.rules.claimBeforeCommit(this.connection, List.copyOf(this.fenced)));
 		}
+		this.covered.forEach((lease) -> this.rules.checkCovered(this.connection, lease));
 	}
 
 	/** After the commit, fail if a borrowed claim has not lasted until then. */

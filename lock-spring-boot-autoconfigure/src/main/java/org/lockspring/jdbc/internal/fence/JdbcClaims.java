@@ -325,7 +325,7 @@ public final class JdbcClaims {
 			return "Takeovers are off. Remove " + TerminationSettings.PROPERTY
 					+ "=false on all instances, so that the next holder ends the transaction of a stalled one";
 		}
-		return (this.mode != null) ? "Takeovers are off, because the instances share no store for their locks"
+		return (this.mode != null) ? "Takeovers are off for locks in memory, and for the backend 'transaction'"
 				: "Takeovers are off, because the fencing guard is not a bean";
 	}
 

@@ -9,6 +9,9 @@ import org.lockspring.transaction.internal.OpenClaim;
 /** The claim of an open JDBC transaction, whose witness any connection can test. */
 interface JdbcOpenClaim extends OpenClaim {
 
+	/** As {@link #status}, in the open transaction of a connection. */
+	ClaimStatus statusOn(Connection connection, BooleanSupplier confirmed);
+
 	/** As {@link #statusAfterCommit(BooleanSupplier)}, for a commit by hand. */
 	ClaimStatus statusAfterCommit(Connection committed, BooleanSupplier confirmed);
 

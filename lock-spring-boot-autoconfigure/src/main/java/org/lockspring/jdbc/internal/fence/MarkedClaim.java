@@ -42,6 +42,11 @@ record MarkedClaim(WitnessedClaim open, FenceClaim claim, MarkedTransaction tran
 	}
 
 	@Override
+	public ClaimStatus statusOn(Connection connection, BooleanSupplier confirmed) {
+		return this.open.statusOn(connection, confirmed);
+	}
+
+	@Override
 	public boolean hasHadSetback() {
 		return this.open.hasHadSetback();
 	}

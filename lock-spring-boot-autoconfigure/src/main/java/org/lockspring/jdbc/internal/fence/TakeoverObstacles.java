@@ -48,6 +48,10 @@ final class TakeoverObstacles {
 			"the connection pool cannot be copied, so the library has no spare connections",
 			"Use HikariCP, or an idle transaction timeout");
 
+	static final Report EARLY_RELEASE = spared("early-release",
+			"it returns connections to the pool during the commit, so their next user could be ended instead",
+			"Remove hibernate.connection.handling_mode, or use an idle transaction timeout");
+
 	private static final Report NO_SPARE_CONNECTION = of("spare-connection",
 			"the library's spare connection has failed, so inner transactions with callbacks do without one for a minute",
 			"Check the network, and the connection limits of the server and its proxy");

@@ -197,6 +197,10 @@ final class TerminationRights {
 	/** Note that a transaction has returned its connection before it passed its gate. */
 	void noteEarlyRelease() {
 		this.releasesEarly = true;
+		// Otherwise, an assumption shows it
+		if (!this.requested) {
+			this.obstacles.found(TakeoverObstacles.EARLY_RELEASE);
+		}
 	}
 
 	boolean releasesEarly() {

@@ -51,6 +51,11 @@ public record WitnessedClaim(Connection connection, Witness witness, JdbcSession
 	}
 
 	@Override
+	public ClaimStatus statusOn(Connection connection, BooleanSupplier confirmed) {
+		return JdbcSession.borrow(connection, this.session.database(), (own) -> this.witness.ask(own, confirmed));
+	}
+
+	@Override
 	public boolean hasHadSetback() {
 		return this.setbacks.getAsBoolean();
 	}

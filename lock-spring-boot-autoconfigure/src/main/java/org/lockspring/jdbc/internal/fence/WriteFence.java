@@ -165,9 +165,15 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 	}
 
 	@Override
+	public void checkCovered(Connection connection, ManagedLease lease) {
+		findGuard(lease).ifPresent((guard) -> this.fence.commitsByHand(guard, lease)
+			.checkBeforeCommit((claim, confirmed) -> ((JdbcOpenClaim) claim).statusOn(connection, confirmed)));
+	}
+
+	@Override
 	public void confirmCovered(Connection committed, ManagedLease lease) {
 		findGuard(lease).ifPresent((guard) -> this.fence.commitsByHand(guard, lease)
-			.confirm((claim, confirmed) -> ((JdbcOpenClaim) claim).statusAfterCommit(committed, confirmed)));
+			.checkAfterCommit((claim, confirmed) -> ((JdbcOpenClaim) claim).statusAfterCommit(committed, confirmed)));
 	}
 
 	private Optional<FencingGuard> findGuard(ManagedLease lease) {

@@ -1,6 +1,5 @@
 package org.lockspring.transaction.internal.fence;
 
-import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 
@@ -83,19 +82,37 @@ public final class BorrowedCommits {
 	}
 
 	/**
-	 * Test the claim again after a commit that it has covered.
+	 * Test a covering claim after the last write. A successor may have committed before
+	 * it.
 	 * @param witness as for {@link Loan#hasLasted}
-	 * @throws LockOutcomeUnknownException if a successor may overwrite the commit
+	 * @throws LockLostException unless that is ruled out
 	 */
-	public void confirm(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
-		Loan loan = (this.open != null) ? loan(this.open) : null;
+	public void checkBeforeCommit(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
+		if (!hasLasted(witness)) {
+			throw lose(this.lease);
+		}
+	}
+
+	/**
+	 * The same after the commit.
+	 * @throws LockOutcomeUnknownException if a successor may overwrite it
+	 */
+	public void checkAfterCommit(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
+		if (!hasLasted(witness)) {
+			throw unprotected(this.lease);
+		}
+	}
+
+	boolean hasLasted(BiFunction<OpenClaim, BooleanSupplier, ClaimStatus> witness) {
+		if (this.open == null) {
+			return this.lease.isConfirmed();
+		}
+		Loan loan = loan(this.open);
 		try {
-			if (!((loan != null) ? loan.hasLasted(witness) : this.lease.isConfirmed())) {
-				throw unprotected(this.lease);
-			}
+			return loan.hasLasted(witness);
 		}
 		finally {
-			Optional.ofNullable(loan).ifPresent(Loan::unpin);
+			loan.unpin();
 		}
 	}
 
