@@ -196,7 +196,8 @@ class SecondCommitTests {
 			Holder next = this.callers.hold((pause) -> snapshot.executeWithoutResult((status) -> {
 				this.other.balance(2);
 				pause.run();
-				this.other.methods().waiting(key, () -> write(this.other.jdbc(), this.other.balance(1) + 10));
+				// PostgreSQL itself would refuse a write to the row that has changed
+				this.other.methods().waiting(key, () -> this.other.add(2, this.other.balance(1)));
 			}));
 			first.succeeds().complete(true);
 			first.caller().outcome();
