@@ -121,7 +121,7 @@ class DriverSettingsTests {
 		@ParameterizedTest(name = "{0}")
 		@MethodSource("settings")
 		void healthyCallCommitsAndStaleWriteDoesNot(String url) {
-			try (Instance plain = new Instance(Instance.pool(withUrl(url), 4), "jdbc");
+			try (Instance plain = new Instance(Instance.pool(withUrl(url), 4), "jdbc", Instance.NO_TAKEOVERS);
 					Instance terminating = new Instance(Instance.pool(withUrl(url), 4), "jdbc", TERMINATES)) {
 				String key = newKey();
 				String job = newKey();
@@ -188,7 +188,9 @@ class DriverSettingsTests {
 				IntStream.range(0, 5).forEach((i) -> stalled.methods().now(newKey(), () -> stalled.add(1, 100)));
 				assertThat(stalled.balance(1)).isEqualTo(spared ? 501 : 510);
 				assertThat(onStandby).hasValue(0);
-				assertThat(output.getAll().lines().filter((line) -> line.matches(".*WARN.*this instance is spared.*")))
+				assertThat(output.getAll()
+					.lines()
+					.filter((line) -> line.matches(".*WARN.*LockMistakes.*this instance is spared.*")))
 					.hasSize(spared ? 2 : 0);
 			}
 		}

@@ -108,8 +108,6 @@ class JointClaimTests {
 
 	abstract static class Contract extends DatabaseFixture {
 
-		private static final String TAKEOVERS = "lock.fencing.jdbc.terminate-stale-transactions=true";
-
 		private static final long NEWER = Long.MAX_VALUE / 4;
 
 		private final Statements sent = new Statements();
@@ -124,8 +122,8 @@ class JointClaimTests {
 
 		@BeforeAll
 		void startApplications() {
-			this.plain = application();
-			this.marking = application(TAKEOVERS);
+			this.plain = application(Instance.NO_TAKEOVERS);
+			this.marking = application();
 		}
 
 		private Instance application(String... properties) {
@@ -257,7 +255,7 @@ class JointClaimTests {
 
 		@Test
 		void successorEndsAStalledHolderOfAnyKey() {
-			Instance successor = application(TAKEOVERS);
+			Instance successor = application();
 			for (int position : List.of(0, 2)) {
 				List<String> keys = knownKeys();
 				Holder holder = this.callers.hold((pause) -> lock(this.marking, keys, () -> {
@@ -275,7 +273,7 @@ class JointClaimTests {
 
 		@Test
 		void timeoutNamesAllKeysAndThenTheBlockedOne() throws SQLException {
-			Instance instance = application("lock.fencing.claim-timeout=1s");
+			Instance instance = application("lock.fencing.claim-timeout=1s", Instance.NO_TAKEOVERS);
 			List<String> keys = knownKeys();
 			try (Connection stalled = this.database.getConnection()) {
 				stalled.setAutoCommit(false);

@@ -216,8 +216,8 @@ class SessionStateTests {
 
 		private void assertUnchangedInside(Instance instance) {
 			Map<String, String> inside = state(this.engine, instance.jdbc());
-			// A claim's witness, which ends with the transaction
-			inside.remove("advisory locks", "1");
+			// Witnesses and marks, which end with the transaction
+			inside.computeIfPresent("advisory locks", (name, count) -> this.before.get(name));
 			assertUnchanged(this.before, inside);
 		}
 

@@ -183,8 +183,10 @@ abstract class StaleTransactionContract extends TerminationContract {
 		this.observer.update("DELETE FROM lock_entry WHERE name = ?", name(newer));
 
 		String unmarked = newKey();
-		Methods withoutProperty = start("jdbc").methods();
-		cases.put(stall(unmarked, (pause) -> withoutProperty.now(unmarked, pause)), () -> deposit(unmarked));
+		Methods withoutTakeovers = closeAtTheEnd(
+				new Instance(Instance.pool(this.database, 2), "jdbc", Instance.NO_TAKEOVERS))
+			.methods();
+		cases.put(stall(unmarked, (pause) -> withoutTakeovers.now(unmarked, pause)), () -> deposit(unmarked));
 
 		String lostAgain = newKey();
 		cases.put(stall(lostAgain, (pause) -> methods.now(lostAgain, pause)), () -> {
@@ -317,10 +319,13 @@ abstract class StaleTransactionContract extends TerminationContract {
 	}
 
 	@Test
-	void listenerOfATaskIsReportedIfTheLibraryHasNoConnectionToSpareItsHolder() {
+	void holderIsSparedForTheListenerOfATaskEvenWithoutASpareConnection() {
 		Instance instance = terminating(Instance.sharedPool(this.database, 4));
-		instance.methods().now(newKey(), () -> runTaskWithListener(instance, Methods.NOTHING));
-		assertThat(instance.reports()).anyMatch((report) -> report.contains("no spare connection"));
+		String key = newKey();
+		Holder holder = stall(key, (pause) -> instance.methods().now(key, () -> runTaskWithListener(instance, pause)));
+		this.callers.start(() -> this.successor.methods().now(key, Methods.NOTHING))
+			.assertFailsWith(LockUnavailableException.class);
+		holder.commit();
 	}
 
 	private void runTaskWithListener(Instance instance, Runnable listener) {

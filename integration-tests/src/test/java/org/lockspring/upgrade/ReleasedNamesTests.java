@@ -32,6 +32,10 @@ import static org.awaitility.Awaitility.await;
 @Tag("releases")
 class ReleasedNamesTests {
 
+	/** Each has an upgrade step in the changelog. */
+	private static final Map<String, String> CHANGED_DEFAULTS = Map.of("lock.fencing.jdbc.terminate-stale-transactions",
+			"");
+
 	private static final Predicate<JsonNode> REMOVED = (
 			property) -> property.at("/deprecation/level").asString("").equals("error");
 
@@ -40,6 +44,7 @@ class ReleasedNamesTests {
 		Map<String, String> released = defaults(Release.jar(), REMOVED.negate());
 		released.keySet().removeAll(defaults(Release.CURRENT, REMOVED).keySet());
 		assertThat(released).containsEntry("lock.ttl", "30s");
+		released.putAll(CHANGED_DEFAULTS);
 		assertThat(defaults(Release.CURRENT, REMOVED.negate())).containsAllEntriesOf(released);
 	}
 
