@@ -117,7 +117,7 @@ public final class BorrowedCommits {
 	}
 
 	private static Loan loan(SharedClaim open) {
-		return Loan.of(open, new LeaseClaimant(open.lease()), Loan.REPETITIONS);
+		return Loan.of(open, new LeaseClaimant(open.lease()), Claim.REPETITIONS);
 	}
 
 	/** Give a lease up whose borrowed claim has not lasted. */

@@ -2,6 +2,7 @@ package org.lockspring.transaction.internal.fence;
 
 import java.util.Optional;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -17,6 +18,8 @@ import org.lockspring.transaction.internal.JointGuard;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TransactionConflictException;
 import org.lockspring.transaction.internal.TransactionGuard;
+
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
 
 /**
  * The claim of one transaction at one guard. It belongs to the transaction's thread, and
@@ -39,6 +42,9 @@ import org.lockspring.transaction.internal.TransactionGuard;
  * requests in a {@link JointClaim}.
  */
 final class Claim {
+
+	/** Repeats a claim on the connection of another thread. */
+	static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final ClaimKey key;
 
@@ -287,8 +293,8 @@ final class Claim {
 	}
 
 	private Loan loanOf(SharedClaim other) {
-		return other.hasTransactionOf(this.own) ? Loan.inSameTransaction(other, Loan.REPETITIONS)
-				: Loan.of(other, this.claimant, Loan.REPETITIONS);
+		return other.hasTransactionOf(this.own) ? Loan.inSameTransaction(other, REPETITIONS)
+				: Loan.of(other, this.claimant, REPETITIONS);
 	}
 
 	private OpenClaim claim(boolean comparesSnapshot) {

@@ -23,8 +23,6 @@ import org.lockspring.transaction.internal.LoanChecks;
 import org.lockspring.transaction.internal.OpenClaim;
 import org.lockspring.transaction.internal.TransactionConflictException;
 
-import org.springframework.core.task.SimpleAsyncTaskExecutor;
-
 /**
  * One transaction's use of another one's claim. It belongs to the borrower's thread.
  * <p>
@@ -48,9 +46,6 @@ final class Loan implements BorrowedClaim {
 
 	/** After this time, that connection counts as busy. */
 	private static final Duration BUSY = Duration.ofMillis(50);
-
-	/** Repeats a claim on the connection of another thread. */
-	static final Executor REPETITIONS = new SimpleAsyncTaskExecutor("lock-claim-");
 
 	private final SharedClaim lender;
 
