@@ -143,7 +143,7 @@ class LostOwnerTests {
 				}
 				return this.sent.invoke(call);
 			}), "jdbc"));
-			// It must wait for the stalled task, which a takeover would end
+			// The successor must wait for the stalled task, which a takeover would end
 			this.successor = closeAtTheEnd(
 					new Instance(Instance.pool(this.database, 8), "jdbc", Instance.NO_TAKEOVERS));
 		}

@@ -28,7 +28,7 @@ final class Borrower {
 	private Borrower() {
 	}
 
-	/** Who acts at {@link Step#RIVAL}. */
+	/** The rival that acts at {@link Step#RIVAL}. */
 	enum Rival {
 
 		/** Takes a snapshot there, and locks in that transaction after the program. */

@@ -27,7 +27,7 @@ final class BorrowerRival {
 	 */
 	private static final long HEAD_START = 300;
 
-	/** What it has read under the lock. */
+	/** The value that the rival has read under the lock. */
 	volatile String read;
 
 	volatile boolean acknowledged;

@@ -64,7 +64,7 @@ final class BorrowerRun implements TransactionExecutionListener {
 	/** The transaction that has written last. */
 	private TransactionExecution writer;
 
-	/** What the next write appends to; {@code null} if it has to read first. */
+	/** The value that the next write appends to; {@code null} if it has to read first. */
 	private String seen;
 
 	private boolean hasGap;

@@ -198,7 +198,7 @@ final class PostgreSqlMarks implements MarkStatements {
 
 	@Override
 	public Optional<Report> findProxy(JdbcSession session) {
-		// Pools and filters would log the error, and the wrapper take it for a setback
+		// Beneath the pool, whose filters would log the expected error
 		return session.withConnection((connection) -> Pgpool.serves(OpenTransaction.unwrap(connection)))
 				? Optional.of(TakeoverObstacles.PGPOOL) : Optional.empty();
 	}

@@ -31,12 +31,12 @@ public record TerminationSettings(Mode mode, UnaryOperator<DataSource> pools) im
 		/** The property is {@code false}. */
 		OFF,
 
-		/** It is unset: a pool takes part once its route has passed a probe. */
+		/** The property is unset: a pool takes part once its route has passed a probe. */
 		SAFE_ROUTES,
 
 		/**
-		 * It is unset, and no store is shared. Each process would confirm its own holder,
-		 * and end the healthy transactions of the others.
+		 * The property is unset, and no store is shared. Each process would confirm its
+		 * own holder, and end the healthy transactions of the others.
 		 */
 		NO_SHARED_STORE;
 

@@ -10,7 +10,8 @@ import org.lockspring.internal.ManagedLease;
 
 /**
  * The guards at which the token of an acquisition is known to be committed, so that no
- * rollback lets an older holder in, and since when the others have known it. Thread-safe.
+ * rollback lets an older holder in. For any other guard, it keeps the time of the first
+ * claim. Thread-safe.
  */
 final class CommittedTokens {
 
