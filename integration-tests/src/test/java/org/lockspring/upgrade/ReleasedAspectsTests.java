@@ -3,10 +3,13 @@ package org.lockspring.upgrade;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+import org.junit.jupiter.api.Timeout;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.TestJvm;
 import org.lockspring.testing.UsesServer;
@@ -39,24 +42,32 @@ class ReleasedAspectsTests {
 			MAIL NEIGHBOR SKIP   | mail placed null              | mail placed null
 			""".replaceAll(" +", " ").lines().toList();
 
+	private static final List<String> PROGRAMS = ROWS.stream()
+		.map((row) -> row.substring(0, row.indexOf(" |")))
+		.toList();
+
 	@Test
-	void releaseAndCurrentLibraryHaveTheListedResults() throws IOException {
+	@Timeout(value = 1, unit = TimeUnit.DAYS) // each program has its own limit
+	void releaseAndCurrentLibraryHaveTheListedResults(TestReporter progress) throws IOException {
 		Path classes = Release.compile(List.of(Release.source(AspectProgram.class)));
 		try (TestJvm old = start(classes, Release.jar()); TestJvm current = start(classes, Release.CURRENT)) {
-			assertThat(results(old)).as("the release").containsExactlyElementsOf(ROWS);
-			assertThat(results(current)).as("the current library").containsExactlyElementsOf(ROWS);
+			assertThat(results(old, progress)).as("the release").containsExactlyElementsOf(ROWS);
+			assertThat(results(current, progress)).as("the current library").containsExactlyElementsOf(ROWS);
 		}
 	}
 
 	private static TestJvm start(Path classes, Path library) {
 		String database = PostgresServer.freshDatabase().getDatabaseName();
 		String url = "jdbc:postgresql://127.0.0.1:%d/%s".formatted(PostgresServer.port(), database);
-		Stream<String> programs = ROWS.stream().map((row) -> row.substring(0, row.indexOf(" |")));
 		return TestJvm.start(Release.classPath(classes, library), AspectProgram.class,
-				Stream.concat(Stream.of(url), programs).toList());
+				Stream.concat(Stream.of(url), PROGRAMS.stream()).toList());
 	}
 
-	private static List<String> results(TestJvm jvm) {
+	private static List<String> results(TestJvm jvm, TestReporter progress) {
+		for (String program : PROGRAMS) {
+			jvm.awaitOutput("SEEN " + program + " |");
+			progress.publishEntry(program);
+		}
 		jvm.awaitOutput("ALL RAN");
 		return jvm.output()
 			.lines()
