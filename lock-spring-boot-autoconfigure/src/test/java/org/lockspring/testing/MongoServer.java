@@ -43,6 +43,8 @@ public final class MongoServer implements AutoCloseable {
 		command.addAll(List.of(version.program().toString(), "--dbpath", this.directory.toString(), "--bind_ip",
 				"127.0.0.1", "--port", String.valueOf(this.port), "--nounixsocket", "--wiredTigerCacheSizeGB", "0.25",
 				"--setParameter", "enableTestCommands=1"));
+		// This collection takes most of an idle server's processor time
+		command.addAll(List.of("--setParameter", "diagnosticDataCollectionEnabled=false"));
 		command.addAll(List.of(options));
 		this.command = command;
 		this.process = ServerProcess.start(this.directory, command);
