@@ -34,6 +34,7 @@ import org.lockspring.testing.PgBouncer;
 import org.lockspring.testing.PostgresServer;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.beans.factory.DisposableBean;
@@ -163,6 +164,11 @@ class SharedAndNamedLocksTests {
 		@Override
 		protected LockBackend backend() {
 			return store;
+		}
+
+		@Override
+		protected int rounds() {
+			return Repetitions.count(9, super.rounds());
 		}
 
 		/** Each renewal changes the entry of the group, while the others look for it. */
