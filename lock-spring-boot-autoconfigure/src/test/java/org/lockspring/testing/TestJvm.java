@@ -40,14 +40,15 @@ public final class TestJvm implements AutoCloseable {
 
 	private final ServerProcess process;
 
-	private TestJvm(List<String> launcher, List<String> options, String classPath, Class<?> program,
+	private TestJvm(List<String> launcher, List<String> options, List<String> classes, Class<?> program,
 			List<String> arguments) {
 		List<String> command = new ArrayList<>(launcher);
 		// Boot looks for a compose file wherever its support is there, except in tests
 		command.addAll(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
 				"-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Dspring.docker.compose.enabled=false"));
 		command.addAll(options);
-		command.addAll(List.of("-cp", classPath, program.getName()));
+		command.addAll(classes);
+		command.add(program.getName());
 		command.addAll(arguments);
 		this.process = ServerProcess.start(this.directory, command);
 	}
@@ -59,7 +60,7 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(Class<?> program, String... arguments) {
-		return new TestJvm(List.of(), QUICK_START, CLASS_PATH, program, List.of(arguments));
+		return new TestJvm(List.of(), QUICK_START, ClassArchive.options(CLASS_PATH), program, List.of(arguments));
 	}
 
 	/**
@@ -73,7 +74,7 @@ public final class TestJvm implements AutoCloseable {
 		String classPath = Arrays.stream(CLASS_PATH.split(File.pathSeparator))
 			.filter((entry) -> !entry.endsWith(".jar") || libraries.test(Path.of(entry).getFileName().toString()))
 			.collect(Collectors.joining(File.pathSeparator));
-		return new TestJvm(List.of(), SERIAL_GC, classPath, program, List.of(arguments));
+		return new TestJvm(List.of(), SERIAL_GC, List.of("-cp", classPath), program, List.of(arguments));
 	}
 
 	/**
@@ -84,12 +85,12 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(String classPath, Class<?> program, List<String> arguments) {
-		return new TestJvm(List.of(), SERIAL_GC, classPath, program, arguments);
+		return new TestJvm(List.of(), SERIAL_GC, ClassArchive.options(classPath), program, arguments);
 	}
 
 	/** Start a program with another class path, unless its linkage is under test. */
 	public static TestJvm startUnverified(String classPath, Class<?> program, List<String> arguments) {
-		return new TestJvm(List.of(), QUICK_START, classPath, program, arguments);
+		return new TestJvm(List.of(), QUICK_START, ClassArchive.options(classPath), program, arguments);
 	}
 
 	/**
@@ -102,7 +103,7 @@ public final class TestJvm implements AutoCloseable {
 	 */
 	public static TestJvm start(@Nullable SteppedClock clock, List<String> options, Class<?> program,
 			List<String> arguments) {
-		return new TestJvm(launcher(clock), options, CLASS_PATH, program, arguments);
+		return new TestJvm(launcher(clock), options, List.of("-cp", CLASS_PATH), program, arguments);
 	}
 
 	/**
@@ -113,7 +114,7 @@ public final class TestJvm implements AutoCloseable {
 			List<String> arguments) {
 		List<String> launcher = new ArrayList<>(List.of("setsid"));
 		launcher.addAll(launcher(clock));
-		return new TestJvm(launcher, options, CLASS_PATH, program, arguments);
+		return new TestJvm(launcher, options, List.of("-cp", CLASS_PATH), program, arguments);
 	}
 
 	private static List<String> launcher(@Nullable SteppedClock clock) {
