@@ -3,6 +3,7 @@ package org.lockspring.databases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Timestamp;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -184,12 +185,39 @@ class SecondCommitTests {
 			assertOlderSnapshotIsRefused(Second.INNER, (connection) -> disconnect(session(connection)));
 		}
 
+		@ParameterizedTest(name = "takeovers: {0}")
+		@ValueSource(booleans = { true, false })
+		void innerCommitIsSeenIfAnotherCallerGetsTheReplacementOfTheBrokenConnection(boolean takeovers) {
+			HikariDataSource pool = Instance.pool(this.database, 2);
+			pool.setConnectionTimeout(Duration.ofSeconds(5).toMillis());
+			CompletableFuture<Void> end = new CompletableFuture<>();
+			try (Instance full = takeovers ? new Instance(pool, "jdbc")
+					: new Instance(pool, "jdbc", Instance.NO_TAKEOVERS)) {
+				assertOlderSnapshotIsRefused(full, Second.INNER, (connection) -> {
+					// As callers do that wait for the lock inside their transactions
+					Runnable waiter = () -> full.inTransaction(end::join);
+					this.callers.start(waiter);
+					Callers.soon().until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 2);
+					this.callers.start(waiter);
+					Callers.soon().until(() -> pool.getHikariPoolMXBean().getThreadsAwaitingConnection() == 1);
+					disconnect(session(connection));
+				});
+			}
+			finally {
+				end.complete(null);
+			}
+		}
+
 		void assertOlderSnapshotIsRefused(Second second, Consumer<Connection> ending) {
+			assertOlderSnapshotIsRefused(this.holder, second, ending);
+		}
+
+		private void assertOlderSnapshotIsRefused(Instance instance, Second second, Consumer<Connection> ending) {
 			String key = newKey();
-			Holder first = this.callers.hold((pause) -> this.holder.fenced(key, () -> this.holder.inTransaction(() -> {
+			Holder first = this.callers.hold((pause) -> instance.fenced(key, () -> instance.inTransaction(() -> {
 				pause.run();
-				second.run(this.holder, (jdbc) -> write(jdbc, 1));
-				ending.accept(connection(this.holder));
+				second.run(instance, (jdbc) -> write(jdbc, 1));
+				ending.accept(connection(instance));
 			})));
 			TransactionTemplate snapshot = transaction(this.other);
 			snapshot.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
@@ -76,6 +77,8 @@ public final class JdbcClaims {
 
 	private volatile @Nullable StaleTransactions stale;
 
+	private volatile SecondConnections second;
+
 	public JdbcClaims(DataSource dataSource, LockTables tables, Duration claimTimeout, AutoCommitDataSource autoCommit,
 			Witnesses witnesses, Reporter reporter) {
 		this.witnesses = witnesses;
@@ -83,6 +86,7 @@ public final class JdbcClaims {
 		this.tables = tables;
 		this.claimTimeout = claimTimeout;
 		this.autoCommit = autoCommit;
+		this.second = new SecondConnections(dataSource, autoCommit, UnaryOperator.identity());
 		this.reporter = reporter;
 		this.table = SingletonSupplier.of(() -> table(dataSource));
 		this.blocked = new BlockedKeys(dataSource, (target, claim) -> autoCommit.on(target)
@@ -97,10 +101,15 @@ public final class JdbcClaims {
 	/** Begin to end stale transactions, if the settings allow that. */
 	public void configure(TerminationSettings settings) {
 		this.mode = settings.mode();
+		this.second = new SecondConnections(this.dataSource, this.autoCommit, settings.pools());
 		if (settings.enabled()) {
-			this.stale = new StaleTransactions(this.dataSource, this.autoCommit, settings, this.claimTimeout,
-					this.reporter);
+			this.stale = new StaleTransactions(this.dataSource, this.autoCommit, this.second, settings,
+					this.claimTimeout, this.reporter);
 		}
+	}
+
+	public void close() {
+		this.second.close();
 	}
 
 	public Optional<StaleTransactions> stale() {
@@ -113,6 +122,19 @@ public final class JdbcClaims {
 	 * @param since as {@link FenceTable#since}, like that of the following methods
 	 */
 	public void claimAndCommit(FenceClaim claim, boolean connected, ClaimStatements statements, OptionalLong since) {
+		claimAndCommit(this.autoCommit, claim, connected, statements, since);
+	}
+
+	/**
+	 * The same for a thread whose connection has broken. Callers that wait for its lock
+	 * may have filled the application's pool.
+	 */
+	void claimOnSpareConnection(FenceClaim claim, ClaimStatements statements, OptionalLong since) {
+		claimAndCommit(this.second.connections(), claim, false, statements, since);
+	}
+
+	private void claimAndCommit(AutoCommitDataSource connections, FenceClaim claim, boolean connected,
+			ClaimStatements statements, OptionalLong since) {
 		try {
 			// A second connection for each caller could exhaust the pool
 			if (connected && table().session().withConnection(Connection::getAutoCommit)) {
@@ -120,7 +142,7 @@ public final class JdbcClaims {
 			}
 			else {
 				this.blocked.await(claim, timeout(), isBlocked(claim, statements));
-				this.autoCommit.callRepeatable((session) -> {
+				connections.callRepeatable((session) -> {
 					if (isForeign(session)) {
 						this.reporter.report(ForeignTransactions.surrounds(claim.resource()));
 					}

@@ -263,7 +263,7 @@ public final class JdbcGuard implements FencingGuard, TransactionGuard {
 			if (!isDisconnected(ex) || this.claimant == null || !this.claimant.isConfirmed()) {
 				throw ex;
 			}
-			this.claims.claimAndCommit(begin(resource, token), false, this.statements, since());
+			this.claims.claimOnSpareConnection(begin(resource, token), this.statements, since());
 		}
 	}
 

@@ -49,6 +49,11 @@ public final class SecondConnections {
 		return this.pools.current().derived();
 	}
 
+	/** Return the derived pool, or else the application's, without taking turns. */
+	AutoCommitDataSource connections() {
+		return this.pools.current().connections();
+	}
+
 	/** Run statements in auto-commit mode, unless it is another caller's turn. */
 	public <T> Optional<T> tryCall(Function<JdbcSession, T> statements) {
 		Pool pool = this.pools.current();

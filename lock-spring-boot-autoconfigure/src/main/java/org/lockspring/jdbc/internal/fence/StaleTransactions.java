@@ -51,12 +51,12 @@ public final class StaleTransactions {
 
 	private final TerminationRights rights;
 
-	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, TerminationSettings settings,
-			Duration claimTimeout, Reporter reporter) {
+	StaleTransactions(DataSource dataSource, AutoCommitDataSource autoCommit, SecondConnections second,
+			TerminationSettings settings, Duration claimTimeout, Reporter reporter) {
 		this.innoDb = new InnoDbMarks(claimTimeout);
 		this.dataSource = dataSource;
 		this.autoCommit = autoCommit;
-		this.second = new SecondConnections(dataSource, autoCommit, settings.pools());
+		this.second = second;
 		this.rights = new TerminationRights(reporter, settings.mode() == TerminationSettings.Mode.ON, this.second);
 	}
 
@@ -171,10 +171,6 @@ public final class StaleTransactions {
 		catch (RuntimeException ex) {
 			return TerminationRights.unknown(String.valueOf(ex.getMessage()));
 		}
-	}
-
-	public void close() {
-		this.second.close();
 	}
 
 	private final class Terminating implements ClaimStatements {
