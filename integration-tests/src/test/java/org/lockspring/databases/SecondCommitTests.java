@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
@@ -98,6 +99,28 @@ class SecondCommitTests {
 
 	}
 
+	@Nested
+	@UsesServer("postgresql")
+	class PostgresWithSeveralKeys extends Postgres {
+
+		@Override
+		List<String> keys(String contested) {
+			return List.of("!" + contested, contested, contested + "!");
+		}
+
+	}
+
+	@Nested
+	@UsesServer("mysql")
+	class MySqlWithSeveralKeys extends MySql {
+
+		@Override
+		List<String> keys(String contested) {
+			return List.of("!" + contested, contested, contested + "!");
+		}
+
+	}
+
 	/** How a holder commits beside, or after, its first transaction. */
 	enum Second {
 
@@ -170,6 +193,21 @@ class SecondCommitTests {
 			this.other = start("jdbc");
 		}
 
+		/** Return the holder's keys, of which its rivals want only one. */
+		List<String> keys(String contested) {
+			return List.of(contested);
+		}
+
+		private void fenced(Instance instance, String contested, Runnable work) {
+			List<LockRequest> requests = keys(contested).stream()
+				.map((key) -> LockRequest.of(key).withMode(LockMode.CORRECTNESS))
+				.toList();
+			instance.get(LockTemplate.class).executeAll(requests, (leases) -> {
+				work.run();
+				return true;
+			});
+		}
+
 		// A commit that the outer transaction's rollback would hide
 
 		@ParameterizedTest
@@ -214,7 +252,7 @@ class SecondCommitTests {
 
 		private void assertOlderSnapshotIsRefused(Instance instance, Second second, Consumer<Connection> ending) {
 			String key = newKey();
-			Holder first = this.callers.hold((pause) -> instance.fenced(key, () -> instance.inTransaction(() -> {
+			Holder first = this.callers.hold((pause) -> fenced(instance, key, () -> instance.inTransaction(() -> {
 				pause.run();
 				second.run(instance, (jdbc) -> write(jdbc, 1));
 				ending.accept(connection(instance));
@@ -235,7 +273,7 @@ class SecondCommitTests {
 
 		@Test
 		void rollbackSendsNoClaimIfTheInnerTransactionHasRolledBackToo() {
-			this.holder.fenced(newKey(), () -> transaction(this.holder).executeWithoutResult((outer) -> {
+			fenced(this.holder, newKey(), () -> transaction(this.holder).executeWithoutResult((outer) -> {
 				assertThatException()
 					.isThrownBy(() -> Second.INNER.run(this.holder, (jdbc) -> jdbc.execute("SELECT * FROM absent")));
 				outer.setRollbackOnly();
@@ -273,7 +311,7 @@ class SecondCommitTests {
 		void valueOfATransactionThatAnErrorHasEnded(Second second) {
 			assertOnlyOlderCommitsRefuse((key, gap) -> transaction(this.holder).executeWithoutResult((outer) -> {
 				outer.setRollbackOnly();
-				this.holder.fenced(key, () -> {
+				fenced(this.holder, key, () -> {
 					int read = this.holder.balance(1);
 					if (this.engine == Engine.POSTGRESQL) {
 						assertThatException().isThrownBy(() -> this.holder.jdbc().execute("SELECT 1 / 0"));
@@ -296,7 +334,7 @@ class SecondCommitTests {
 			assertOnlyOlderCommitsRefuse((key, gap) -> outer.executeWithoutResult((status) -> {
 				// InnoDB frees its locks only if the savepoint precedes all work
 				this.holder.jdbc().execute("SAVEPOINT attempt");
-				this.holder.fenced(key, () -> {
+				fenced(this.holder, key, () -> {
 					int read = this.holder.balance(1);
 					this.holder.jdbc().execute("ROLLBACK TO SAVEPOINT attempt");
 					gap.run();
@@ -445,7 +483,7 @@ class SecondCommitTests {
 					write(jdbc, 1);
 					pause.run();
 				}));
-				valid.set(CurrentLock.leases().get(0).isValid());
+				valid.set(CurrentLock.leases().stream().allMatch(LockLease::isValid));
 			});
 			this.other.expire(borrower.key);
 			borrower.resume();
@@ -496,7 +534,7 @@ class SecondCommitTests {
 			Borrower(Instance instance, Consumer<Runnable> work) {
 				AtomicLong lender = new AtomicLong();
 				this.call = Contract.this.callers
-					.hold((pause) -> instance.fenced(this.key, () -> instance.inTransaction(() -> {
+					.hold((pause) -> fenced(instance, this.key, () -> instance.inTransaction(() -> {
 						lender.set(session(connection(instance)));
 						this.failure.complete(Optional.ofNullable(catchThrowable(() -> work.accept(pause))));
 					})));
