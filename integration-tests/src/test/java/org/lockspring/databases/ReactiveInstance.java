@@ -2,6 +2,7 @@ package org.lockspring.databases;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
@@ -47,6 +48,12 @@ final class ReactiveInstance implements AutoCloseable {
 	 * @param beans further classes to register
 	 */
 	ReactiveInstance(DriverManagerDataSource database, String options, List<Class<?>> beans, String... properties) {
+		this(database, options, UnaryOperator.identity(), beans, properties);
+	}
+
+	/** Start an application whose pool gets its connections from a wrapped driver. */
+	ReactiveInstance(DriverManagerDataSource database, String options, UnaryOperator<ConnectionFactory> wrapper,
+			List<Class<?>> beans, String... properties) {
 		String password = database.getPassword();
 		String user = database.getUsername() + ((password == null || password.isEmpty()) ? "" : ":" + password);
 		String url = database.getUrl()
@@ -54,7 +61,9 @@ final class ReactiveInstance implements AutoCloseable {
 			.replace("jdbc:", "r2dbc:")
 			.replace("//", "//" + user + "@");
 		this.pool = new ConnectionPool(
-				ConnectionPoolConfiguration.builder(ConnectionFactories.get(url + options)).initialSize(0).build());
+				ConnectionPoolConfiguration.builder(wrapper.apply(ConnectionFactories.get(url + options)))
+					.initialSize(0)
+					.build());
 		this.client = DatabaseClient.create(this.pool);
 		TestPropertyValues
 			.of(LongTtl.PROPERTY, "lock.namespace=app", "lock.correctness.backend=memory",

@@ -47,8 +47,10 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
  * </ol>
  * Read-only transactions are not fenced. A transaction inside another one
  * ({@code REQUIRES_NEW}) relies on the claim of the outer one, which it would otherwise
- * wait for. A lock that is acquired inside a transaction claims in it. Under such a lock
- * in EFFICIENCY, a query fails if it would read an older snapshot.
+ * wait for. If that claim does not outlast the inner commit, and the store does not
+ * confirm the lock, the caller gets a {@link org.lockspring.LockOutcomeUnknownException}.
+ * A lock that is acquired inside a transaction claims in it. Under such a lock in
+ * EFFICIENCY, a query fails if it would read an older snapshot.
  *
  * @since 0.1.0
  */
@@ -164,7 +166,7 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 					// committed
 					.onErrorResume((ex) -> fenced.rollback().then(Mono.error(ex)))
 					.then(commit)
-					.doOnSuccess((done) -> fenced.claims().committed());
+					.then(fenced.committed());
 	}
 
 	@Override
@@ -172,9 +174,10 @@ public class FencedR2dbcTransactionManager extends R2dbcTransactionManager imple
 		FencedTransaction fenced = find(current, status.getTransaction());
 		Mono<Void> rollback = Mono.defer(() -> super.doRollback(current, status));
 		if (fenced != null) {
-			return watch(status.isReadOnly(), WatchedCommits::rollBack).then(fenced.complete())
-				.then(rollback)
-				.then(fenced.claims().rolledBack());
+			return fenced.requireUncommitted()
+				.then(watch(status.isReadOnly(), WatchedCommits::rollBack))
+				.then(fenced.complete())
+				.then(fenced.claims().rollBack(rollback));
 		}
 		TransactionClaims claims = this.savepoints.get(status.getTransaction());
 		return (claims != null) ? claims.rollBackToSavepoint(rollback) : rollback;

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 import io.r2dbc.spi.ConnectionFactory;
+import org.jspecify.annotations.Nullable;
 import org.lockspring.fencing.FencingGuard;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -38,6 +39,8 @@ public final class FencedTransaction {
 	private final TransactionEnd end = new TransactionEnd();
 
 	private final CompletableFuture<Void> removed = new CompletableFuture<>();
+
+	private volatile @Nullable Throwable failureAfterCommit;
 
 	public FencedTransaction(TransactionSynchronizationManager chain, ConnectionFactory connectionFactory,
 			FencingGuard guard, R2dbcClaims claims, Object transaction, boolean readOnly, TransactionPlan plan) {
@@ -113,8 +116,23 @@ public final class FencedTransaction {
 		return Mono.defer(this.connection::end).then(resumed());
 	}
 
+	/** Note the commit, and fail if a successor may overwrite it. */
+	public Mono<Void> committed() {
+		return Mono.fromRunnable(this.claims::committed)
+			.then(Mono.defer(this.claims::checkAfterCommit))
+			.doOnError((ex) -> this.failureAfterCommit = ex);
+	}
+
+	/**
+	 * Fail if it is too late for a rollback. Spring then tells its callbacks that the
+	 * outcome is unknown.
+	 */
+	public Mono<Void> requireUncommitted() {
+		return Mono.justOrEmpty(this.failureAfterCommit).flatMap(Mono::error);
+	}
+
 	public Mono<Void> rollback() {
-		return Mono.defer(() -> Mono.from(this.connection.get().rollbackTransaction()));
+		return this.claims.rollBack(Mono.defer(() -> Mono.from(this.connection.get().rollbackTransaction())));
 	}
 
 	/** Release the connection and then the locks. */
@@ -132,7 +150,7 @@ public final class FencedTransaction {
 	public Mono<Void> abandon() {
 		return Mono.defer(() -> !isOpen() ? Mono.empty()
 				: Flux
-					.concatDelayError(complete(), rollback(), this.claims.rolledBack(),
+					.concatDelayError(complete(), rollback(),
 							cleanUp(Mono.defer(() -> Mono.from(this.connection.get().close()))))
 					.then());
 	}

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 import io.r2dbc.spi.Connection;
@@ -31,6 +32,7 @@ import org.lockspring.sql.SqlError;
 import org.lockspring.sql.SqlText;
 import org.lockspring.sql.SqlTrait;
 import org.lockspring.transaction.internal.EfficiencyLeases;
+import org.lockspring.transaction.internal.fence.BorrowedCommits;
 import org.lockspring.transaction.internal.fence.TransactionFence;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -79,6 +81,11 @@ public final class TransactionClaims {
 
 	/** The leases under which an inner transaction has committed. */
 	private final Set<LockLease> committedInside = ConcurrentHashMap.newKeySet();
+
+	/** The outer transaction on whose claim the commit relies, for each such lease. */
+	private final Map<LockLease, TransactionClaims> lenders = new ConcurrentHashMap<>();
+
+	private final AtomicBoolean restored = new AtomicBoolean();
 
 	/** For the leases whose first claim is in this transaction. */
 	private final Map<LockLease, Runnable> innerCommitReports = new ConcurrentHashMap<>();
@@ -341,6 +348,7 @@ public final class TransactionClaims {
 			if (equals(owner)) {
 				return row(this.rows.getOrDefault(lease.name(), lease)).checkInnerCommits();
 			}
+			this.lenders.put(lease, owner);
 			return owner.committedInside.contains(lease) ? Mono.empty()
 					: this.claims.claimInner(this.connection.get(), lease.name(), token(lease));
 		}));
@@ -363,7 +371,7 @@ public final class TransactionClaims {
 	}
 
 	/** Note the commit, which a later loss of a lock does not undo. */
-	public void committed() {
+	void committed() {
 		if (this.readOnly) {
 			return;
 		}
@@ -377,18 +385,60 @@ public final class TransactionClaims {
 	}
 
 	/**
-	 * Restore the claims that inner commits relied on, for guards that read only a lock's
-	 * main row.
+	 * Test the borrowed claims again. If one has ended before the commit, a successor may
+	 * have read the old data.
 	 */
-	public Mono<Void> rolledBack() {
+	Mono<Void> checkAfterCommit() {
+		return inOrder(this.lenders.keySet(),
+				(lease) -> Objects.requireNonNull(this.lenders.get(lease))
+					.repeatForBorrower(lease)
+					.onErrorResume((ex) -> isConfirmed(lease).flatMap((confirmed) -> confirmed ? Mono.empty()
+							: Mono.error(BorrowedCommits.unprotected(ManagedLease.of(lease))))));
+	}
+
+	/** Only a cancellation ends a lender first, and then nobody gets the result. */
+	private Mono<Void> repeatForBorrower(LockLease lease) {
+		return this.connection
+			.runUnlessEnding(claimHere(this.rows.getOrDefault(lease.name(), lease), Occasion.REPEATING));
+	}
+
+	/** The store and the observers of a loss must not block the driver's event loop. */
+	private static Mono<Boolean> isConfirmed(LockLease lease) {
+		return Mono.fromSupplier(ManagedLease.of(lease)::isConfirmed)
+			.subscribeOn(Schedulers.boundedElastic())
+			.onErrorReturn(false);
+	}
+
+	/**
+	 * Roll back, and restore the claims that inner commits relied on. Only a change of a
+	 * lock's main row shows such a commit to an older snapshot.
+	 */
+	public Mono<Void> rollBack(Mono<Void> rollback) {
+		// After a failed rollback, a commit on this connection could store the old work
+		return rollback.onErrorResume((ex) -> restoreOnce((lease) -> Mono.error(ex)).then(Mono.error(ex)))
+			.then(restoreOnce(this::restoreHere));
+	}
+
+	private Mono<Void> restoreOnce(Function<LockLease, Mono<Void>> here) {
+		return Mono.defer(() -> this.restored.getAndSet(true) ? Mono.empty()
+				: inOrder(this.committedInside,
+						(lease) -> !this.rows.containsKey(lease.name()) ? Mono.empty()
+								: here.apply(lease)
+									.onErrorResume((ex) -> restoreElsewhere(lease, ex))
+									.onErrorResume((ex) -> notRestored(lease, ex))));
+	}
+
+	private Mono<Void> restoreHere(LockLease lease) {
 		Connection own = this.connection.get();
-		return inOrder(this.committedInside,
-				(lease) -> !this.rows.containsKey(lease.name()) ? Mono.empty()
-						: Mono
-							.usingWhen(Mono.from(own.beginTransaction()).thenReturn(own),
-									(begun) -> claimHere(lease, Occasion.RESTORING), Connection::commitTransaction,
-									(begun, ex) -> begun.rollbackTransaction(), Connection::rollbackTransaction)
-							.onErrorResume((ex) -> notRestored(lease, ex)));
+		return Mono.usingWhen(Mono.defer(() -> Mono.from(own.beginTransaction())).thenReturn(own),
+				(begun) -> claimHere(lease, Occasion.RESTORING), Connection::commitTransaction,
+				(begun, ex) -> begun.rollbackTransaction(), Connection::rollbackTransaction);
+	}
+
+	/** A holder that has lost its lock would only wait for its successor. */
+	private Mono<Void> restoreElsewhere(LockLease lease, Throwable failure) {
+		return isConfirmed(lease).flatMap((confirmed) -> confirmed
+				? this.claims.of(lease).claimAndCommit(lease.name(), token(lease)) : Mono.error(failure));
 	}
 
 	public Mono<Void> savepointCreated() {

@@ -129,8 +129,8 @@ public final class BorrowedCommits {
 		return lost;
 	}
 
-	/** The same after the commit. */
-	static LockOutcomeUnknownException unprotected(ManagedLease lease) {
+	/** Give a lease up whose borrowed claim has not lasted until a commit. */
+	public static LockOutcomeUnknownException unprotected(ManagedLease lease) {
 		lease.committed(false);
 		LockLostException lost = lose(lease);
 		return new LockOutcomeUnknownException(
