@@ -85,10 +85,13 @@ public final class TestJvm implements AutoCloseable {
 	 * @return a JVM that has just been started
 	 */
 	public static TestJvm start(String classPath, Class<?> program, List<String> arguments) {
-		return new TestJvm(List.of(), SERIAL_GC, ClassArchive.options(classPath), program, arguments);
+		return new TestJvm(List.of(), SERIAL_GC, List.of("-cp", classPath), program, arguments);
 	}
 
-	/** Start a program with another class path, unless its linkage is under test. */
+	/**
+	 * Start a program with another class path, unless its linkage or the order of that
+	 * path is under test.
+	 */
 	public static TestJvm startUnverified(String classPath, Class<?> program, List<String> arguments) {
 		return new TestJvm(List.of(), QUICK_START, ClassArchive.options(classPath), program, arguments);
 	}
