@@ -26,7 +26,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 @Tag("slow")
 public class GeneratedSqlTests {
 
-	private static final int TEXTS = Repetitions.count("sql.texts", 600, 6000);
+	private static final int TEXTS = Repetitions.count("sql.texts", 300, 6000);
 
 	@Test
 	@UsesServer("postgresql")

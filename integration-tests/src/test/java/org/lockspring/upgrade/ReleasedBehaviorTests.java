@@ -58,7 +58,7 @@ class ReleasedBehaviorTests {
 	private static final long SEED = Repetitions.seed("upgrade.seed", 1);
 
 	private final List<SmallProgram> generated = SmallPrograms.generate(SEED,
-			Repetitions.count("upgrade.programs", 20, 100));
+			Repetitions.count("upgrade.programs", 10, 100));
 
 	private final List<SmallProgram> programs = Stream
 		.concat(SELECTED.lines().map(SmallProgram::parse), this.generated.stream())

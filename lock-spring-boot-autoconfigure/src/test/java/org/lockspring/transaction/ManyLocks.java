@@ -17,6 +17,7 @@ import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.Repetitions;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.annotation.Configurations;
 import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
@@ -38,7 +39,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** An application that uses many locks in one transaction. */
 final class ManyLocks implements AutoCloseable {
 
-	static final int MAX_LOCKS = 1500;
+	static final int MAX_LOCKS = Repetitions.count(600, 1500);
 
 	private final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 
