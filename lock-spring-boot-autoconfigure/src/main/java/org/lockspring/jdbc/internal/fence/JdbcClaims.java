@@ -11,7 +11,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
@@ -77,7 +76,8 @@ public final class JdbcClaims {
 
 	private volatile @Nullable StaleTransactions stale;
 
-	private volatile SecondConnections second;
+	/** {@code null} unless the guard is a bean. */
+	private volatile @Nullable SecondConnections second;
 
 	public JdbcClaims(DataSource dataSource, LockTables tables, Duration claimTimeout, AutoCommitDataSource autoCommit,
 			Witnesses witnesses, Reporter reporter) {
@@ -86,7 +86,6 @@ public final class JdbcClaims {
 		this.tables = tables;
 		this.claimTimeout = claimTimeout;
 		this.autoCommit = autoCommit;
-		this.second = new SecondConnections(dataSource, autoCommit, UnaryOperator.identity());
 		this.reporter = reporter;
 		this.table = SingletonSupplier.of(() -> table(dataSource));
 		this.blocked = new BlockedKeys(dataSource, (target, claim) -> autoCommit.on(target)
@@ -101,15 +100,16 @@ public final class JdbcClaims {
 	/** Begin to end stale transactions, if the settings allow that. */
 	public void configure(TerminationSettings settings) {
 		this.mode = settings.mode();
-		this.second = new SecondConnections(this.dataSource, this.autoCommit, settings.pools());
+		SecondConnections spare = new SecondConnections(this.dataSource, this.autoCommit, settings.pools());
+		this.second = spare;
 		if (settings.enabled()) {
-			this.stale = new StaleTransactions(this.dataSource, this.autoCommit, this.second, settings,
-					this.claimTimeout, this.reporter);
+			this.stale = new StaleTransactions(this.dataSource, this.autoCommit, spare, settings, this.claimTimeout,
+					this.reporter);
 		}
 	}
 
 	public void close() {
-		this.second.close();
+		Optional.ofNullable(this.second).ifPresent(SecondConnections::close);
 	}
 
 	public Optional<StaleTransactions> stale() {
@@ -130,7 +130,8 @@ public final class JdbcClaims {
 	 * may have filled the application's pool.
 	 */
 	void claimOnSpareConnection(FenceClaim claim, ClaimStatements statements, OptionalLong since) {
-		claimAndCommit(this.second.connections(), claim, false, statements, since);
+		SecondConnections spare = this.second;
+		claimAndCommit((spare != null) ? spare.connections() : this.autoCommit, claim, false, statements, since);
 	}
 
 	private void claimAndCommit(AutoCommitDataSource connections, FenceClaim claim, boolean connected,
