@@ -19,7 +19,7 @@ enum Database {
 	/** MySQL 8.4, whose shortest lock timeout is one second. */
 	MYSQL("SET innodb_lock_wait_timeout = 1");
 
-	private final String noWait;
+	final String noWait;
 
 	Database(String noWait) {
 		this.noWait = noWait;

@@ -1,6 +1,5 @@
 package org.lockspring.laws;
 
-import org.lockspring.testing.Repetitions;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -10,6 +9,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+
+import org.lockspring.testing.Repetitions;
+
+import org.springframework.core.NestedExceptionUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -111,7 +114,8 @@ record ProgramSearch<S extends Enum<S>>(ProgramFamily<S> family) {
 			return this.family.check(program);
 		}
 		catch (RuntimeException ex) {
-			throw new AssertionError("The interpreter failed on " + program, ex);
+			throw new AssertionError("The interpreter failed on %s with %s".formatted(program,
+					NestedExceptionUtils.getMostSpecificCause(ex)), ex);
 		}
 	}
 

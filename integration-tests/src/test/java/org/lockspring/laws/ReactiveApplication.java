@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.ConnectionFactory;
 import org.lockspring.CurrentLock;
@@ -56,18 +57,17 @@ final class ReactiveApplication implements AutoCloseable {
 
 	final LockTemplate older;
 
-	private final ReactiveDatabase database;
-
 	private final LockBackend store;
 
 	private final DatabaseClient rivalClient;
 
 	private final TransactionalOperator rivalTransaction;
 
+	private final HikariDataSource jdbcPool;
+
 	private final JdbcFencingGuard jdbcGuard;
 
 	ReactiveApplication(ReactiveDatabase database, Backend backend, int connections) {
-		this.database = database;
 		this.pool = database.pool(connections, false);
 		String name = (backend == Backend.DISABLED) ? "memory" : backend.name().toLowerCase(Locale.ROOT);
 		List<Class<?>> configurations = switch (backend) {
@@ -92,8 +92,8 @@ final class ReactiveApplication implements AutoCloseable {
 		this.older = new LockTemplate(backends, LongTtl.settings("laws"), fence);
 		this.rivalClient = DatabaseClient.create(others);
 		this.rivalTransaction = TransactionalOperator.create(new FencedR2dbcTransactionManager(others, guard));
-		this.jdbcGuard = new JdbcFencingGuard(database.jdbc().getDataSource(), name, LongTtl.VALUE,
-				JdbcFencingGuard.DEFAULT_RETENTION);
+		this.jdbcPool = database.dataSourceWithoutWaiting();
+		this.jdbcGuard = new JdbcFencingGuard(this.jdbcPool, name, LongTtl.VALUE, JdbcFencingGuard.DEFAULT_RETENTION);
 	}
 
 	ReactiveTransactionManager transactionManager() {
@@ -116,8 +116,8 @@ final class ReactiveApplication implements AutoCloseable {
 	}
 
 	void writeWithJdbc(LockLease lease, boolean checksInnerCommits, List<String> statements) {
-		JdbcTemplate jdbc = this.database.jdbc();
-		new TransactionTemplate(new JdbcTransactionManager(jdbc.getDataSource())).executeWithoutResult((status) -> {
+		JdbcTemplate jdbc = new JdbcTemplate(this.jdbcPool);
+		new TransactionTemplate(new JdbcTransactionManager(this.jdbcPool)).executeWithoutResult((status) -> {
 			this.jdbcGuard.claim(lease.name(), lease.fencingToken());
 			statements.forEach(jdbc::execute);
 			if (checksInnerCommits) {
@@ -142,6 +142,7 @@ final class ReactiveApplication implements AutoCloseable {
 	public void close() {
 		List.of(this.sender, this.rival, this.older).forEach(LockTemplate::close);
 		this.jdbcGuard.close();
+		this.jdbcPool.close();
 	}
 
 	static class Sections {

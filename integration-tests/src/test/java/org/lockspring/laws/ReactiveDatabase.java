@@ -146,6 +146,17 @@ final class ReactiveDatabase implements AutoCloseable {
 		return pool;
 	}
 
+	/**
+	 * Create a pool whose statements fail for a locked row. A guard cannot share the
+	 * connection of {@link #jdbc()}, because its cleanup starts at a random time, on
+	 * another thread.
+	 */
+	HikariDataSource dataSourceWithoutWaiting() {
+		HikariDataSource pool = dataSource();
+		pool.setConnectionInitSql(Database.valueOf(this.platform.toUpperCase(Locale.ROOT)).noWait);
+		return pool;
+	}
+
 	/** Start an instance, which is closed with the database. */
 	ConfigurableApplicationContext start(Consumer<AnnotationConfigApplicationContext> beans,
 			List<Class<?>> autoConfigurations, String... properties) {

@@ -25,11 +25,8 @@ final class ReactivePrograms implements ProgramFamily<ReactivePrograms.Step> {
 	ReactivePrograms(ReactiveDatabase database) {
 		this.database = database;
 		this.database.jdbc().execute("CREATE TABLE written (id VARCHAR(40), writer BIGINT)");
-		this.database.jdbc()
-			.execute(database.isInnoDb() ? "SET innodb_lock_wait_timeout = 0"
-					: isPostgres() ? "SET lock_timeout = 1" : "SET LOCK_TIMEOUT 1");
 		if (isPostgres()) {
-			// Autovacuum would lock an emptied table, and no statement waits here
+			// Autovacuum would lock an emptied table, and no statement of a program waits
 			TABLES.forEach(
 					(table) -> this.database.jdbc().execute("ALTER TABLE " + table + " SET (vacuum_truncate = false)"));
 		}
