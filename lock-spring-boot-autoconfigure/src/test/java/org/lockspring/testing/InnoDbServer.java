@@ -144,6 +144,8 @@ public final class InnoDbServer implements AutoCloseable {
 
 	void crash() {
 		this.process.kill();
+		// MySQL refuses to start if the process id in this file has been reused
+		FileSystemUtils.deleteRecursively(this.directory.resolve("socket.lock").toFile());
 		this.process = run();
 	}
 
