@@ -138,6 +138,7 @@ class PermitsTests {
 
 	@ParameterizedTest
 	@Tag("slow")
+	@Tag("alone")
 	@EnumSource
 	void permitsOfAKilledInstanceComeBack(SharedStore store) {
 		String address = store.address();
