@@ -112,12 +112,12 @@ run_steps() {
 		printf -v times '%s%-16s %5d s  %s\n' "$times" "$step" "$seconds" "$( ((status == 0)) && echo passed || echo FAILED)"
 	done
 	show_slowest_classes
-	show_failed_tests
 	for step in "${failed[@]}"; do
 		printf "\n==== From the output of '%s'\n" "$step"
 		{ grep -aE -B 1 -A 2 "$FAILURE" "$work/$step.log" || tail -n 60 "$work/$step.log"; } |
 			cut -c 1-240 | sed -n "1,$((60 / ${#failed[@]}))p"
 	done
+	show_failed_tests
 	printf '\n==== Steps\n%s%-16s %5d s\n' "$times" total "$SECONDS"
 	((${#failed[@]} == 0))
 }
