@@ -80,11 +80,12 @@ class EventListenerTests {
 	}
 
 	@Test
-	void skippingABusyEventIsAMistake() {
+	void onlyAnAsynchronousListenerCannotHaveOnceWithSkip() {
 		Wallets.application("memory", Skipping.class)
 			.withPropertyValues("lock.on-mistake=warn")
-			.run((context) -> assertThat(Wallets.reports(context)).hasSize(4)
-				.allSatisfy((report) -> assertThat(report).contains("Skipping#", "can be lost", "Remove onBusy")));
+			.run((context) -> assertThat(Wallets.reports(context)).satisfiesExactlyInAnyOrder(
+					(report) -> assertThat(report).contains("Skipping#modulith", "can be lost", "Remove onBusy"),
+					(report) -> assertThat(report).contains("Skipping#jms", "Remove @Async and onBusy")));
 	}
 
 	@Test
@@ -225,6 +226,7 @@ class EventListenerTests {
 		void rabbit(String event) {
 		}
 
+		@Async
 		@JmsListener(destination = "events")
 		@DistributedLock(key = "jms", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)
 		void jms(String event) {

@@ -9,7 +9,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.annotation.DistributedLock;
-import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RequiresFencingToken;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
 import org.lockspring.core.SenderLocks;
@@ -25,7 +24,6 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.web.bind.annotation.PostMapping;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,13 +44,6 @@ class StartupReportTests {
 		return Wallets.application(backend, Receiver.class)
 			.withConfiguration(AutoConfigurations.of(LockHttpAutoConfiguration.class))
 			.withBean(SenderLocks.class, () -> new SenderLocks(LongTtl.settings("app"), List::of, () -> null));
-	}
-
-	@Test
-	void webhookThatSkipsIsSuspected() {
-		Wallets.application("memory", Webhooks.class)
-			.withPropertyValues("lock.on-mistake=fail")
-			.run((context) -> assertThat(subjects(context, "skipped-event")).containsExactly("Webhooks#skipping"));
 	}
 
 	@ParameterizedTest
@@ -93,20 +84,6 @@ class StartupReportTests {
 
 		@DistributedLock(key = "invoice:#{#id}", mode = LockMode.CORRECTNESS)
 		void bill(long id) {
-		}
-
-	}
-
-	static class Webhooks {
-
-		@PostMapping("/a")
-		@DistributedLock(key = "a:#{#id}", mode = LockMode.CORRECTNESS, once = "forever", onBusy = OnBusy.SKIP)
-		void skipping(long id) {
-		}
-
-		@PostMapping("/b")
-		@DistributedLock(key = "b:#{#id}", mode = LockMode.CORRECTNESS, once = "forever")
-		void throwing(long id) {
 		}
 
 	}

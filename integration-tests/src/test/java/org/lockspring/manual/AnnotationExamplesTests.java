@@ -216,7 +216,7 @@ class AnnotationExamplesTests extends ExampleFixture {
 		}
 
 		@Transactional
-		@DistributedLock("invoice:#{#id}")
+		@DistributedLock(key = "invoice:#{#id}", waitTime = "1m")
 		@Async
 		public void bill(long id) {
 			this.invoices.create(id);

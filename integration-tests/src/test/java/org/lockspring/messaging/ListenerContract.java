@@ -459,11 +459,24 @@ abstract class ListenerContract {
 	}
 
 	@Test
-	void commitBeforeARefusalIsRepeatedOnceTheLockIsFreeAndIsReported() throws Exception {
+	void lockAfterAnyCommitWaitsSoThatTheCommitIsNotRepeated() throws Exception {
 		try (LockLease held = hold(id("busy"))) {
 			play("script", () -> {
 				this.inbox.storeLocked(id("deposit"));
 				this.inbox.storeLocked(held.key());
+			});
+			await().during(Duration.ofMillis(500)).until(() -> Attempts.of(id("busy")) == 2);
+		}
+		await().until(() -> stored(id("busy")) == 1 && hasAcknowledgedAll("script"));
+		assertThat(stored(id("deposit"))).isOne();
+	}
+
+	@Test
+	void commitBeforeARefusalIsRepeatedOnceTheLockIsFreeAndIsReported() throws Exception {
+		try (LockLease held = hold(id("busy"))) {
+			play("script", () -> {
+				this.inbox.storeLocked(id("deposit"));
+				this.inbox.storeWithoutWaiting(held.key());
 			});
 			await().until(() -> Attempts.of(id("busy")) > 1);
 			await().during(Duration.ofSeconds(2)).until(() -> stored(id("deposit")) == 1);
@@ -544,16 +557,25 @@ abstract class ListenerContract {
 	}
 
 	@Test
-	void skippedCallAndUncaughtDuplicateOfAnInnerMethodAreReported() throws Exception {
-		this.inbox.storeOnce(id("done"));
+	void skipWaitsForARunThatMayFailAndThenSkipsOnlyFinishedWork() throws Exception {
 		try (LockLease held = hold("skip:" + id("busy"))) {
 			play("script", () -> {
-				this.inbox.storeOrSkip(held.key().substring(5));
-				this.inbox.storeOnce(id("done"));
+				this.inbox.storeOrSkip(id("busy"));
+				this.inbox.storeOrSkip(id("busy"));
+				this.inbox.store(id("last"));
 			});
-			await().untilAsserted(() -> assertThat(reports()).contains("Inbox#storeOrSkip",
-					"of script: it did not catch the WorkAlreadyDoneException of an inner call"));
+			await().during(Duration.ofMillis(500)).until(() -> Attempts.of(held.key()) == 2);
 		}
+		await().until(() -> stored(id("last")) == 1 && hasAcknowledgedAll("script"));
+		assertThat(stored(id("busy"))).isOne();
+	}
+
+	@Test
+	void uncaughtDuplicateOfAnInnerMethodIsReported() throws Exception {
+		this.inbox.storeOnce(id("done"));
+		play("script", () -> this.inbox.storeOnce(id("done")));
+		await().untilAsserted(() -> assertThat(reports())
+			.contains("of script: it did not catch the WorkAlreadyDoneException of an inner call"));
 	}
 
 	/** Let a listener of the first instance run some code. */

@@ -6,6 +6,7 @@ import java.util.List;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockLease;
@@ -28,7 +29,7 @@ import org.springframework.transaction.event.TransactionalEventListener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-/** Which locks wait longer in the callbacks of a listener's transaction. */
+/** Which locks wait in a transaction's callbacks, and after a listener's commit. */
 @Tag("extended")
 @UsesServer("h2")
 class WaitAfterCommitTests {
@@ -48,7 +49,8 @@ class WaitAfterCommitTests {
 				"lock.correctness.backend=" + backend, "lock.efficiency.on-unavailable=" + onUnavailable);
 		Steps steps = instance.getBean(Steps.class);
 		LockTemplate locks = instance.getBean(LockTemplate.class);
-		List<String> waiting = instance.getBean(Waits.class).keys;
+		Waits waits = instance.getBean(Waits.class);
+		List<String> waiting = waits.keys;
 		Runnable all = () -> {
 			steps.plain();
 			steps.fenced();
@@ -61,26 +63,56 @@ class WaitAfterCommitTests {
 			locks.tryAcquire("tryAcquire").orElseThrow().close();
 		};
 		steps.publish(all);
-		assertThat(waiting).as("outside a listener").isEmpty();
+		assertThat(waiting).as("outside a listener").containsExactly(expected.split(" ", -1));
+		assertThat(waits.last).isEqualTo(Duration.ofSeconds(5));
+
+		waiting.clear();
+		beginDelivery();
+		all.run();
+		assertThat(waiting).as("before a commit").doesNotContain("annotation", "fenced");
+		waiting.clear();
+		steps.publish(all);
+		assertThat(waiting).as("in a callback").containsExactly(expected.split(" ", -1));
+		waiting.clear();
+		all.run();
+		assertThat(waiting).as("after a commit").containsExactly(expected.split(" ", -1));
+		assertThat(waits.last).isGreaterThan(Duration.ofSeconds(5));
+	}
+
+	@Test
+	void waitsOfOneDeliveryShareAMinute() {
+		ApplicationContext instance = this.shop.start("", List.of(Steps.class, Waits.class));
+		LockTemplate locks = instance.getBean(LockTemplate.class);
+		Waits waits = instance.getBean(Waits.class);
+		Duration wait = Duration.ofMillis(200);
+		beginDelivery();
+		instance.getBean(Steps.class).publish(() -> {
+		});
+		try (LockLease busy = locks.acquireDetached(LockRequest.of("busy"))) {
+			for (int i = 0; i < 2; i++) {
+				assertThat(locks.tryAcquire(LockRequest.of(busy.key()).withWaitTime(wait))).isEmpty();
+			}
+		}
+		locks.execute("later", LockLease::key);
+		assertThat(waits.last).isLessThanOrEqualTo(Duration.ofMinutes(1).minus(wait.multipliedBy(2)));
+	}
+
+	private void beginDelivery() {
 		new ListenerGuards(new Reporter(), (key) -> false).create("queue", Error.class, () -> true)
 			.open(this)
 			.begin(List.of());
-		all.run();
-		assertThat(waiting).as("before a commit").isEmpty();
-		steps.publish(all);
-		assertThat(waiting).containsExactly(expected.split(" ", -1));
-		waiting.clear();
-		all.run();
-		assertThat(waiting).as("after the callbacks").isEmpty();
 	}
 
 	static class Waits implements LeaseParticipant {
 
 		private final List<String> keys = new ArrayList<>();
 
+		private Duration last;
+
 		@Override
 		public void acquiring(LockRequest request) {
-			if (Duration.ofMinutes(1).equals(request.waitTime())) {
+			if (request.waitTime() != null && request.waitTime().toSeconds() > 0) {
+				this.last = request.waitTime();
 				this.keys.add(request.key());
 			}
 		}

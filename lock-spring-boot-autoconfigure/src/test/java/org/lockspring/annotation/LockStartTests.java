@@ -193,7 +193,7 @@ class LockStartTests {
 		private volatile Thread thread;
 
 		@Async
-		@DistributedLock("async")
+		@DistributedLock(key = "async", waitTime = "1m")
 		public void run() {
 			this.held = CurrentLock.isHeld("async");
 			this.thread = Thread.currentThread();

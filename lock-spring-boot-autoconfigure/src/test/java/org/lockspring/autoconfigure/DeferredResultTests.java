@@ -614,7 +614,7 @@ class DeferredResultTests {
 	static class AsyncVoid {
 
 		@Async
-		@DistributedLock("async")
+		@DistributedLock(key = "async", waitTime = "0s")
 		public void run() throws InterruptedException {
 			probe.run();
 		}

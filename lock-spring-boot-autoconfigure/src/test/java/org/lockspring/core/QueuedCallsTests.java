@@ -253,7 +253,7 @@ class QueuedCallsTests {
 	static class Jobs {
 
 		@Async
-		@DistributedLock(key = "job:#{#id}")
+		@DistributedLock(key = "job:#{#id}", waitTime = "0s")
 		public CompletableFuture<Boolean> run(int id, CompletableFuture<?> gate) {
 			gate.join();
 			return CompletableFuture.completedFuture(CurrentLock.lease().isValid());

@@ -48,7 +48,7 @@ final class DeliveredOnce implements CallSource.Once {
 			EventListeners.checkUnguardedAcknowledgment(method, reporter);
 			return null;
 		}
-		if (method.isOnceInTransaction() && !delivery.settlements().intercept(method.method(), arguments)) {
+		if (method.isRepeatedOnce() && !delivery.settlements().intercept(method.method(), arguments)) {
 			EventListeners.checkHiddenAcknowledgment(method, reporter);
 		}
 		return new DeliveredOnce(method, key, delivery, reporter);

@@ -48,6 +48,10 @@ public final class Delivery implements TransactionWatcher {
 
 	private int commits;
 
+	private long waitedNanos;
+
+	private long lastWaitEnd = System.nanoTime();
+
 	private boolean once;
 
 	/** How many {@code once} methods have started, and have not returned. */
@@ -87,8 +91,16 @@ public final class Delivery implements TransactionWatcher {
 	}
 
 	@Override
-	public Duration waitAfterCommit() {
-		return LONGEST_WAIT;
+	public synchronized Duration remainingWait() {
+		return Duration.ofNanos(Math.max(0, LONGEST_WAIT.toNanos() - this.waitedNanos));
+	}
+
+	@Override
+	public synchronized void waited(long since) {
+		long now = System.nanoTime();
+		// The waits for the keys of one call overlap
+		this.waitedNanos += Math.min(now - since, now - this.lastWaitEnd);
+		this.lastWaitEnd = now;
 	}
 
 	public ManualSettlements settlements() {
@@ -123,8 +135,8 @@ public final class Delivery implements TransactionWatcher {
 		return this.streak;
 	}
 
-	/** Return whether it has committed something that the next delivery would repeat. */
-	boolean hasCommitted() {
+	@Override
+	public boolean hasCommitted() {
 		return this.commits > 0;
 	}
 
@@ -196,6 +208,9 @@ public final class Delivery implements TransactionWatcher {
 		 * @return whether its transaction rolls back
 		 */
 		public boolean declined(boolean redelivered) {
+			if (!TransactionSynchronizationManager.isActualTransactionActive()) {
+				return false; // the method has committed its steps itself
+			}
 			if (redelivered) {
 				Delivery.this.transactions.rollBackUnless(this.callers);
 			}

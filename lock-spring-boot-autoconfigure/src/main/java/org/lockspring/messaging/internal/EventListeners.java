@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.internal.method.LockedMethod;
-import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.internal.PrivateMember;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
@@ -18,7 +17,6 @@ import org.lockspring.internal.report.Risk;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
-import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -72,14 +70,15 @@ public final class EventListeners {
 	}
 
 	/** Return whether an event is delivered again if the method fails. */
-	private static boolean isRedelivered(LockedMethod method) {
+	public static boolean isRedelivered(LockedMethod method) {
 		return isGuarded(method)
 				|| (followsTransaction(method) && ClassUtils.isPresent(MODULITH, method.type().getClassLoader()));
 	}
 
-	/** Return whether the method handles HTTP requests, as a webhook does. */
-	private static boolean isHandler(LockedMethod method) {
-		return annotations(method).isPresent("org.springframework.web.bind.annotation.RequestMapping");
+	/** Return whether a normal return acknowledges a request, a message or an event. */
+	static boolean answersSender(LockedMethod method) {
+		return annotations(method).isPresent("org.springframework.web.bind.annotation.RequestMapping")
+				|| kind(method).isPresent() || isRedelivered(method);
 	}
 
 	/** Return whether it listens to a broker whose containers the starter guards. */
@@ -87,25 +86,16 @@ public final class EventListeners {
 		return kind(method).filter((kind) -> GUARDED.stream().anyMatch(kind::startsWith)).isPresent();
 	}
 
-	/** Report a {@code once} method that skips what would have been delivered again. */
-	public static void checkSkippedEvents(LockedMethod method, Reporter reporter) {
-		PlannedLock lock = method.locks().get(0);
-		if (lock.onBusy() == OnBusy.SKIP && isRedelivered(method)) {
-			reporter.refuse(Risk.SKIPPED_EVENT, method + " onBusy",
-					"SKIP also skips an event while another delivery is running, so the event can be lost if that one fails",
-					"Remove onBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged");
-		}
-		else if (lock.onBusy() == OnBusy.SKIP && isHandler(method)) {
-			// A warning, because the client may never repeat a request
-			reporter.warn(Risk.SKIPPED_EVENT, method + " onBusy",
-					"SKIP also answers a request with success while another delivery is running, so a webhook's event "
-							+ "can be lost if that one fails",
-					"Remove onBusy = OnBusy.SKIP, and answer WorkAlreadyDoneException with success in an @ExceptionHandler");
-		}
-	}
-
 	/** Report a listener whose messages the starter cannot keep. */
 	public static void check(LockedMethod method, Reporter reporter) {
+		if (method.isRepeatedOnce() && method.locks().get(0).onBusy() == OnBusy.SKIP && method.isAsync()
+				&& isRedelivered(method)) {
+			reporter.refuse(Risk.UNPROTECTED_LISTENER, method.toString(),
+					"it is asynchronous and has 'once' with SKIP, so an event that arrives during another run can be "
+							+ "lost if that run fails",
+					"Remove %sonBusy = OnBusy.SKIP. A duplicate of committed work is still acknowledged"
+						.formatted(isGuarded(method) ? "@Async and " : ""));
+		}
 		String kind = kind(method).orElse(null);
 		if (kind == null) {
 			return;
@@ -149,8 +139,7 @@ public final class EventListeners {
 		}
 		Risk risk = kind.startsWith(KAFKA) ? Risk.ASYNC_KAFKA_LISTENER : Risk.UNPROTECTED_LISTENER;
 		String parallel = "For parallel deliveries, add concurrency = \"4\" to the listener's annotation";
-		if (annotations(method).isPresent(Async.class)
-				|| MergedAnnotations.from(method.type(), SearchStrategy.TYPE_HIERARCHY).isPresent(Async.class)) {
+		if (method.isAsync()) {
 			reporter.refuse(risk, method.toString(),
 					"with @Async, its container never learns that its lock was busy, so that message is lost",
 					"Remove @Async. " + parallel);
@@ -177,19 +166,9 @@ public final class EventListeners {
 			.anyMatch((listener) -> !listener.getValue("errorHandler", String.class).orElse("").isBlank());
 	}
 
-	/**
-	 * Report a busy lock that can lose the message of this thread.
-	 * @param skipped whether the caller gets no exception
-	 */
-	static void checkBusy(LockedMethod method, boolean skipped, Reporter reporter) {
-		boolean delivered = Delivery.current() != null;
-		// Only a warning, because the other call need not depend on this message
-		if (skipped && delivered && method.isOnceInTransaction() && !isGuarded(method)) {
-			reporter.warn(Risk.SKIPPED_EVENT, method + " onBusy",
-					"SKIP has skipped it for a listener while another call was running, so the message is lost if that one fails",
-					"Remove onBusy = OnBusy.SKIP, and catch WorkAlreadyDoneException in the listener");
-		}
-		else if (!skipped && !delivered && method.completion() == LockedMethod.Completion.RETURN
+	/** Report a busy lock that can lose the message of this thread. */
+	static void checkBusy(LockedMethod method, Reporter reporter) {
+		if (Delivery.current() == null && method.completion() == LockedMethod.Completion.RETURN
 				&& kind(method).isPresent()) {
 			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its lock was busy in a call that did not come from a guarded container, so the message may be "
@@ -214,7 +193,7 @@ public final class EventListeners {
 	 * Report a {@code once} listener that settles its messages where no guard sees it.
 	 */
 	static void checkUnguardedAcknowledgment(LockedMethod method, Reporter reporter) {
-		if (method.isOnceInTransaction() && takesAcknowledger(method) && isGuarded(method)) {
+		if (method.isRepeatedOnce() && takesAcknowledger(method) && isGuarded(method)) {
 			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"it can acknowledge manually, and a call did not come from a guarded container. An acknowledgment "
 							+ "then precedes the commit, and the delivery after a nack is skipped as a duplicate",
@@ -223,7 +202,7 @@ public final class EventListeners {
 	}
 
 	/** Before the commit, an exception reaches the publisher, which may rely on it. */
-	private static boolean followsTransaction(LockedMethod method) {
+	public static boolean followsTransaction(LockedMethod method) {
 		MergedAnnotation<?> listener = annotations(method).get(TRANSACTIONAL);
 		return listener.getValue("phase").filter((phase) -> !phase.toString().equals("BEFORE_COMMIT")).isPresent();
 	}

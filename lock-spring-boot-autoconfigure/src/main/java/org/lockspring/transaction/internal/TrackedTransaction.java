@@ -58,9 +58,6 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 
 	private boolean committed;
 
-	/** Unlike {@link #committed}, this outlasts the after-commit callbacks. */
-	private boolean succeeded;
-
 	private boolean lockedInCallback;
 
 	/** The latest failure of a lock in an after-commit callback. */
@@ -160,10 +157,6 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 
 	boolean isCompleted() {
 		return this.phase == Phase.COMPLETED;
-	}
-
-	boolean hasSucceeded() {
-		return this.succeeded;
 	}
 
 	boolean isCleanedUp() {
@@ -277,7 +270,6 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 		this.phase = Phase.COMPLETED;
 		this.committed = this.status != null && !this.status.isReadOnly();
 		if (this.committed) {
-			this.succeeded = true;
 			this.listener.committed();
 		}
 		if (this.terminable != null) {

@@ -228,11 +228,6 @@ public final class TransactionState {
 				|| callbacks().filter((found) -> found.hasState(TrackedTransaction.class)).isPresent();
 	}
 
-	/** Return whether the thread runs a callback of a transaction that has committed. */
-	public boolean isAfterCommit() {
-		return !statuses(TrackedTransaction::hasSucceeded).isEmpty();
-	}
-
 	/** Return whether the thread has an open transaction that is not read-only. */
 	public boolean canWrite() {
 		return isOpen() && !isReadOnly();

@@ -17,7 +17,16 @@ public interface TransactionWatcher {
 	/** Note that this thread has committed a transaction that can write. */
 	void committed();
 
-	/** Return how long a lock should wait if its refusal would repeat a commit. */
-	Duration waitAfterCommit();
+	/** Return whether the caller's next attempt would repeat a commit. */
+	boolean hasCommitted();
+
+	/** Return how much longer the locks of this attempt may wait, all together. */
+	Duration remainingWait();
+
+	/**
+	 * Note that a wait for a lock has ended. Any thread may call this.
+	 * @param since the {@link System#nanoTime} at which it began
+	 */
+	void waited(long since);
 
 }

@@ -1,5 +1,6 @@
 package org.lockspring.annotation.internal.call;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,11 +16,15 @@ import org.lockspring.annotation.internal.method.RemainingInvocation;
  */
 public interface CallSource {
 
+	/** Note that a call fails because a lock was busy. */
+	void busy(LockedMethod method);
+
 	/**
-	 * Note that a lock was busy.
-	 * @param skipped whether the caller gets no exception
+	 * Return how long a {@code once} method with {@code SKIP} waits for a running call,
+	 * because its caller would take a skipped call for work that is done.
+	 * @return {@code null} if the call may be skipped at once
 	 */
-	void busy(LockedMethod method, boolean skipped);
+	@Nullable Duration waitInsteadOfSkip(LockedMethod method);
 
 	/** Return whether a duplicate must return normally, whatever its {@code onBusy}. */
 	boolean expectsReturn(LockedMethod method);

@@ -1,7 +1,9 @@
 package org.lockspring.annotation.internal.method;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockNotAcquiredException;
@@ -43,6 +45,17 @@ public record PlannedLock(LockKeyExpression key, LockRequest request, OnBusy onB
 	/** Return the lock for a call that does more than the method's transaction. */
 	public PlannedLock withoutTransaction() {
 		return with(this.request.withTransaction(""));
+	}
+
+	/**
+	 * Return a lock that fails if it stays busy.
+	 * @param least how long it waits without a wait time of its own
+	 */
+	public PlannedLock awaiting(Duration least) {
+		Duration declared = Objects.requireNonNullElse(this.request.waitTime(), Duration.ZERO);
+		return new PlannedLock(this.key,
+				(this.defaultWait && declared.compareTo(least) < 0) ? this.request.withWaitTime(least) : this.request,
+				OnBusy.THROW, this.leader, this.once, this.defaultWait, this.joinTransaction);
 	}
 
 	private PlannedLock with(LockRequest request) {

@@ -17,6 +17,7 @@ import org.lockspring.annotation.internal.call.Weaving;
 import org.lockspring.annotation.internal.method.LockDeclarations;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.messaging.internal.ListenerCalls;
+import org.lockspring.web.internal.CurrentRequest;
 import org.lockspring.web.internal.submission.SubmissionPlanner;
 
 import org.springframework.aop.config.AopConfigUtils;
@@ -94,7 +95,7 @@ public final class DistributedLockBeanPostProcessor extends AbstractBeanFactoryA
 		followProxySettings(beanFactory);
 		ConfigurableBeanFactory beans = (ConfigurableBeanFactory) beanFactory;
 		this.interceptor = new LockInterceptor(beans, this.mode, new SubmissionPlanner(beans, this.reporter),
-				new ListenerCalls(this.reporter), this.reporter);
+				new ListenerCalls(this.reporter, CurrentRequest::exists), this.reporter);
 		this.container = beanFactory;
 		this.classes = new ProxiedClasses(this.interceptor.methods(), this.reporter);
 		if (this.mode == AdviceMode.ASPECTJ) {
