@@ -61,15 +61,17 @@ groups:
           summary: "Calls on {{ $labels.instance }} time out under a lock '{{ $labels.name }}', probably behind an open transaction"
 
       # A period counts as missed when it ends. One that ended during an outage is counted at startup, before the first
-      # scrape: hence the second line.
+      # scrape: hence the second line. The third reports a run long before its period ends. Raise its hour for a job
+      # that takes longer, or is called less often.
       - alert: LockRunMissed
         expr: |
           increase(lock_runs_total{outcome="missed"}[1h]) > 0
             or lock_runs_total{outcome="missed"} > 0 and on (job, instance) process_uptime_seconds < 3600
+            or min by (job, name) (lock_run_overdue_seconds) > 3600
         labels:
           severity: warning
         annotations:
-          summary: "The job '{{ $labels.name }}' has not run in one of its periods"
+          summary: "The job '{{ $labels.name }}' is overdue, or has not run in one of its periods"
 
       # Leave out the names of methods that reject their input with an exception.
       - alert: LockRunFailed

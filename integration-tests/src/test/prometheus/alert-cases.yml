@@ -214,7 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: shop, instance: a, name: nightly, outcome: missed }
             exp_annotations:
-              summary: "The job 'nightly' has not run in one of its periods"
+              summary: "The job 'nightly' is overdue, or has not run in one of its periods"
       - eval_time: 72m
         alertname: LockRunFailed
         exp_alerts:
@@ -244,7 +244,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: shop, instance: a, name: nightly, outcome: missed }
             exp_annotations:
-              summary: "The job 'nightly' has not run in one of its periods"
+              summary: "The job 'nightly' is overdue, or has not run in one of its periods"
       - eval_time: 92m
         alertname: LockRunFailed
         exp_alerts:
@@ -256,6 +256,26 @@ tests:
         expr: ALERTS
         exp_samples: []
       - eval_time: 155m
+        expr: ALERTS
+        exp_samples: []
+
+  - name: a run that is due and does not finish
+    interval: 1m
+    input_series:
+      - series: 'lock_run_overdue_seconds{job="shop", instance="a", name="nightly"}'
+        values: 0+60x89 0x90
+    alert_rule_test:
+      - eval_time: 62m
+        alertname: LockRunMissed
+        exp_alerts:
+          - exp_labels: { severity: warning, job: shop, name: nightly }
+            exp_annotations:
+              summary: "The job 'nightly' is overdue, or has not run in one of its periods"
+    promql_expr_test:
+      - eval_time: 55m
+        expr: ALERTS
+        exp_samples: []
+      - eval_time: 95m
         expr: ALERTS
         exp_samples: []
 

@@ -53,10 +53,8 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.annotation.Isolation;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
-import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.util.Assert;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -149,38 +147,25 @@ abstract class BatchRecipeContract {
 
 		private final Job job;
 
-		private final TransactionTemplate outside;
-
-		Settlement(JobOperator operator, Job job, PlatformTransactionManager transactions) {
+		Settlement(JobOperator operator, Job job) {
 			this.operator = operator;
 			this.job = job;
-			this.outside = new TransactionTemplate(transactions);
-			this.outside.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
 		}
 
 		@Scheduled(cron = "0 */10 * * * *", zone = "Europe/Berlin")
 		@DistributedLock(key = "settlement", mode = LockMode.CORRECTNESS, once = "0 0 6 * * *", fromNextTick = true,
 				onBusy = OnBusy.SKIP)
-		@Transactional(isolation = Isolation.READ_COMMITTED)
-		public void settle() {
+		@Transactional(propagation = Propagation.NOT_SUPPORTED)
+		public void settle() throws JobExecutionException {
 			LocalDate day = CurrentRun.period().begin().toLocalDate();
-			BatchStatus status = this.outside.execute((none) -> start(day));
-			if (status != BatchStatus.COMPLETED) {
-				throw new IllegalStateException("The settlement of " + day + " is " + status);
-			}
-		}
-
-		private BatchStatus start(LocalDate day) {
 			try {
-				return this.operator
+				BatchStatus status = this.operator
 					.start(this.job, new JobParametersBuilder().addLocalDate("day", day).toJobParameters())
 					.getStatus();
+				Assert.state(status == BatchStatus.COMPLETED, () -> "The settlement of " + day + " is " + status);
 			}
 			catch (JobInstanceAlreadyCompleteException ex) {
-				return BatchStatus.COMPLETED;
-			}
-			catch (JobExecutionException ex) {
-				throw new IllegalStateException(ex);
+				// An earlier call has crashed after the job
 			}
 		}
 

@@ -404,6 +404,9 @@ class LockObservationsTests {
 		OnceJob job = new OnceJob("job", RunPeriods.parse("@daily", ZoneOffset.UTC), true, false);
 		runs.declared(job, "job");
 		runs.ended(job, LockRun.Outcome.MISSED, 1);
+		assertThat(runs.measures(job, () -> Duration.ofMinutes(2))).isTrue();
+		assertThat(this.meters.get("lock.run.overdue").tag("name", "job").timeGauge().value(TimeUnit.SECONDS))
+			.isEqualTo(120);
 		String page = page();
 		Set<String> documented = names(page, "(?m)^\\| `(lock\\.[a-z.]+)`");
 		assertThat(documented).isEqualTo(this.meters.getMeters()

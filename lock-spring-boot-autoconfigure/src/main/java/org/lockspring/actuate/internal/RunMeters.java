@@ -1,11 +1,15 @@
 package org.lockspring.actuate.internal;
 
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.TimeGauge;
 import org.lockspring.LockRun.Outcome;
 import org.lockspring.once.internal.OnceJob;
 import org.lockspring.once.internal.RunListener;
@@ -14,8 +18,9 @@ import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * The counter {@code lock.runs}. Unlike an observation, it exists before the first event,
- * which an alert on its increase would otherwise overlook.
+ * The counter {@code lock.runs}, and the gauge {@code lock.run.overdue}. Unlike an
+ * observation, the counter exists before the first event, which an alert on its increase
+ * would otherwise overlook.
  */
 public final class RunMeters implements RunListener, AopInfrastructureBean {
 
@@ -35,6 +40,18 @@ public final class RunMeters implements RunListener, AopInfrastructureBean {
 		this.tags.putIfAbsent(job.name(), name);
 		ended(job, Outcome.COMMITTED, 0);
 		ended(job, Outcome.FAILED, 0);
+	}
+
+	@Override
+	public boolean measures(OnceJob job, Supplier<Duration> overdue) {
+		MeterRegistry meters = this.registry.getIfUnique();
+		if (meters != null) {
+			TimeGauge.builder("lock.run.overdue", () -> overdue.get().toMillis(), TimeUnit.MILLISECONDS)
+				.description("Time since the unfinished run of a run-once job became due")
+				.tag("name", this.tags.getOrDefault(job.name(), job.name()))
+				.register(meters);
+		}
+		return meters != null;
 	}
 
 	@Override

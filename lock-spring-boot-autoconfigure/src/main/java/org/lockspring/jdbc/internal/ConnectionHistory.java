@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,8 @@ public final class ConnectionHistory {
 
 	private int commits;
 
+	private volatile @Nullable Consumer<SqlKind> listener;
+
 	ConnectionHistory(Connection target) {
 		this.target = target;
 	}
@@ -79,6 +82,13 @@ public final class ConnectionHistory {
 			int before = history.commits;
 			return () -> history.commits != before;
 		}).orElse(() -> true);
+	}
+
+	/**
+	 * Call a listener before each later statement of the application, and no other one.
+	 */
+	public static void watchStatements(Connection connection, Consumer<SqlKind> listener) {
+		var unused = inspect(connection, (history) -> history.listener = listener);
 	}
 
 	private static <T> Optional<T> inspect(Connection connection, Question<T> question) {
@@ -122,6 +132,10 @@ public final class ConnectionHistory {
 
 	/** Note a text that the application sends. */
 	void sending(String sql, SqlKind kind) {
+		Consumer<SqlKind> watching = this.listener;
+		if (watching != null) {
+			watching.accept(kind);
+		}
 		if (kind.has(SqlEffect.CONFIGURES)) {
 			reconfigure();
 			if (ROLLBACK.matcher(sql).find()) {

@@ -4,12 +4,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BinaryOperator;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
@@ -34,6 +36,8 @@ final class MissedPeriods {
 
 	private static final int FAILURES = 10;
 
+	private static final Duration WHILE_RUNNING = Duration.ofMinutes(1);
+
 	private static final BinaryOperator<Instant> EARLIER = BinaryOperator.minBy(Comparator.naturalOrder());
 
 	private final String name;
@@ -52,13 +56,19 @@ final class MissedPeriods {
 
 	private final RunListener listener;
 
-	/** The period that was current at the last complete check. */
+	private final Supplier<@Nullable String> holder;
+
+	/** The period before which all have been checked. */
 	private @Nullable RunPeriod checked;
+
+	/** The holder that has put off the last check; {@code null} if none has. */
+	private @Nullable Running running;
 
 	private Instant dueSince = Instant.MAX;
 
 	MissedPeriods(String name, String description, OnceJob job, RunStore store, RunHistory history, FirstStarts starts,
-			String instance, RunListener listener) {
+			String instance, RunListener listener, Supplier<@Nullable String> holder) {
+		this.holder = holder;
 		this.name = name;
 		this.description = description;
 		this.job = job;
@@ -71,19 +81,36 @@ final class MissedPeriods {
 
 	/**
 	 * Record the periods that were missed.
-	 * @return the time until the current period ends
+	 * @return the time until the next check
 	 */
 	Duration check() {
 		Instant now = this.store.now();
 		RunPeriod current = this.job.periods().containing(now);
-		if (!current.equals(this.checked)) {
-			List<StoredRun> runs = this.history.until(this.name, this.job, current);
-			List<RunPeriod> missed = record(unsettled(runs, current), now);
+		RunPeriod until = current.equals(this.checked) ? null : firstOpen(current);
+		if (until != null && !until.equals(this.checked)) {
+			List<StoredRun> runs = this.history.until(this.name, this.job, until);
+			List<RunPeriod> missed = record(unsettled(runs, until), now);
 			log(missed, runs);
 			this.listener.ended(this.job, Outcome.MISSED, missed.size());
-			this.checked = current;
+			this.checked = until;
 		}
-		return Duration.between(now, current.end().toInstant());
+		Duration left = Duration.between(now, current.end().toInstant());
+		return current.equals(this.checked) ? left : Collections.min(List.of(left, WHILE_RUNNING));
+	}
+
+	/**
+	 * Return the earliest period whose run may still be going on; {@code null} if that
+	 * can be any. A run in steps has no row before its end, so only its lock shows it.
+	 */
+	private @Nullable RunPeriod firstOpen(RunPeriod current) {
+		Running before = this.running;
+		String owner = this.holder.get();
+		this.running = (owner != null) ? new Running(owner, current) : null;
+		if (owner == null) {
+			return current;
+		}
+		// Another holder has begun after the last check
+		return (before != null && !before.owner().equals(owner)) ? before.seenIn() : null;
 	}
 
 	/**
@@ -185,6 +212,9 @@ final class MissedPeriods {
 				+ "of an instance runs, and whether the work fails")
 			.formatted(this.description, (missed.size() == 1) ? "the period" : missed.size() + " periods",
 					RunPeriods.name(first), missed.get(missed.size() - 1).end().toInstant(), last));
+	}
+
+	private record Running(String owner, RunPeriod seenIn) {
 	}
 
 }

@@ -1,5 +1,8 @@
 package org.lockspring.once.internal;
 
+import java.time.Duration;
+import java.util.function.Supplier;
+
 import org.lockspring.LockRun.Outcome;
 
 /** Counts the runs of this instance, and the missed periods that it has recorded. */
@@ -14,6 +17,14 @@ public interface RunListener {
 	 * @param name the declared key, as in the other metrics of its lock
 	 */
 	default void declared(OnceJob job, String name) {
+	}
+
+	/**
+	 * Offer the time for which the current run of a scheduled job has been due.
+	 * @return whether anybody reads it, so that it is worth a query
+	 */
+	default boolean measures(OnceJob job, Supplier<Duration> overdue) {
+		return false;
 	}
 
 	/**

@@ -1,6 +1,7 @@
 package org.lockspring.once.internal;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.backend.TransactionLocks.Call;
 import org.lockspring.once.RunPeriod;
 
 /**
@@ -8,11 +9,12 @@ import org.lockspring.once.RunPeriod;
  * it does not replace.
  *
  * @param period the period that the innermost periodic method serves
- * @param method names the innermost method whose commit will record its work as done
+ * @param method names the innermost method whose success will record its work as done
+ * @param call that method
  */
-public record RunScope(@Nullable RunPeriod period, @Nullable Object method) {
+public record RunScope(@Nullable RunPeriod period, @Nullable Object method, @Nullable Call call) {
 
-	private static final RunScope NONE = new RunScope(null, null);
+	private static final RunScope NONE = new RunScope(null, null, null);
 
 	private static final ThreadLocal<@Nullable RunScope> current = new ThreadLocal<>();
 
@@ -22,11 +24,11 @@ public record RunScope(@Nullable RunPeriod period, @Nullable Object method) {
 	}
 
 	RunScope withPeriod(RunPeriod period) {
-		return new RunScope(period, this.method);
+		return new RunScope(period, this.method, this.call);
 	}
 
-	public RunScope withMethod(Object method) {
-		return new RunScope(this.period, method);
+	public RunScope withMethod(Object method, Call call) {
+		return new RunScope(this.period, method, call);
 	}
 
 	/** Make this the scope of the thread. The caller must restore the outer one. */

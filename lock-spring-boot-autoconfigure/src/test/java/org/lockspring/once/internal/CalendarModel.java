@@ -206,7 +206,7 @@ final class CalendarModel {
 		void start() {
 			this.runs = CalendarModel.this.store.start();
 			this.runs.declare(this.job);
-			watch(this.runs.missedPeriods(KEY, this.job));
+			watch(this.runs.missedPeriods(KEY, this.job, () -> null));
 			plan(this.own.current(now()) + 1);
 			if (this.polls) {
 				poll();

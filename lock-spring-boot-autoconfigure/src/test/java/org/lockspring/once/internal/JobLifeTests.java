@@ -6,6 +6,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -90,7 +91,7 @@ class JobLifeTests {
 		assertThat(poll(start(lastRun, old), old, 1)).containsExactly(lastRun);
 		OnceJob job = job(after, zoneAfter);
 		OnceRuns runs = start(change, job);
-		MissedPeriods watcher = runs.missedPeriods("job", job);
+		MissedPeriods watcher = runs.missedPeriods("job", job, () -> null);
 		watcher.check();
 		assertThat(poll(runs, job, 1)).containsExactly(nextRun);
 		watcher.check();
@@ -198,13 +199,72 @@ class JobLifeTests {
 	}
 
 	@Test
+	void periodIsNotMissedWhileItsRunInStepsMayBeGoingOn() {
+		OnceJob job = job("@daily", "UTC");
+		OnceRuns runs = start("2026-01-05T09:00", job);
+		AtomicReference<String> holder = new AtomicReference<>();
+		MissedPeriods watcher = runs.missedPeriods("job", job, holder::get);
+		VirtualRuns.call(runs, job, false);
+		watcher.check();
+		holder.set("slow");
+		for (String time : List.of("2026-01-07T00:00", "2026-01-07T09:00")) {
+			this.store.time = time(time);
+			assertThat(watcher.check()).isEqualTo(Duration.ofMinutes(1));
+		}
+		assertThat(missed()).isEmpty();
+
+		// The slow run has crashed, and the next one outlasts its period too
+		holder.set("next");
+		this.store.time = time("2026-01-08T00:00");
+		watcher.check();
+		assertThat(missed()).containsExactly("2026-01-06T00:00:00Z");
+		holder.set(null);
+		assertThat(watcher.check()).isEqualTo(Duration.ofDays(1));
+		assertThat(missed()).containsExactly("2026-01-06T00:00:00Z", "2026-01-07T00:00:00Z");
+	}
+
+	@Test
+	void runIsOverdueFromItsTickUntilAnyInstanceHasFinishedIt() {
+		OnceJob job = job("@monthly", "UTC");
+		OnceRuns runs = start("2026-01-05T09:00", job);
+		OverdueRun here = runs.overdueRun("job", job);
+		OverdueRun there = this.store.start().overdueRun("job", job);
+		here.check();
+		this.store.sleep(Duration.ofHours(1));
+		assertThat(here.time()).as("of a new job").isEqualTo(Duration.ofHours(1));
+		VirtualRuns.call(runs, job, false);
+		assertThat(here.time()).isZero();
+		assertThat(here.check()).isEqualTo(Duration.between(this.store.time, time("2026-02-01T00:00")));
+
+		this.store.time = time("2026-02-03T00:00");
+		VirtualRuns.call(runs, job, true);
+		assertThat(there.check()).isEqualTo(Duration.ofMinutes(1));
+		assertThat(there.time()).as("after a failure").isEqualTo(Duration.ofDays(2));
+		VirtualRuns.call(runs, job, false);
+		there.check();
+		assertThat(there.time()).isZero();
+	}
+
+	@Test
+	void jobThatWaitsForItsFirstTickIsNotOverdue() {
+		OnceJob job = new OnceJob("job", job("@monthly", "UTC").periods(), true, true);
+		OverdueRun run = start("2026-01-05T09:00", job).overdueRun("job", job);
+		this.store.time = time("2026-01-20T00:00");
+		run.check();
+		assertThat(run.time()).isZero();
+		this.store.time = time("2026-02-01T06:00");
+		run.check();
+		assertThat(run.time()).isEqualTo(Duration.ofHours(6));
+	}
+
+	@Test
 	void firstPeriodIsMissedOnlyIfTheJobWasTriedInIt() {
 		OnceJob job = job("@daily", "UTC");
 		OnceRuns runs = start("2026-01-05T09:00", job);
-		MissedPeriods watcher = runs.missedPeriods("job", job);
+		MissedPeriods watcher = runs.missedPeriods("job", job, () -> null);
 		watcher.check();
 		this.store.time = time("2026-01-06T00:00");
-		runs.missedPeriods("job", job).check();
+		runs.missedPeriods("job", job, () -> null).check();
 		assertThat(missed()).isEmpty();
 		this.store.time = time("2026-01-05T10:00");
 		VirtualRuns.call(runs, job, true);
@@ -227,7 +287,7 @@ class JobLifeTests {
 				LockRun other = super.add(stored, rival);
 				if (stored.run().outcome() == Outcome.MISSED && !this.joined) {
 					this.joined = true;
-					start().missedPeriods("job", job).check();
+					start().missedPeriods("job", job, () -> null).check();
 				}
 				return other;
 			}
@@ -235,7 +295,7 @@ class JobLifeTests {
 		};
 		VirtualRuns.call(shared.start(), job, false);
 		shared.time = time("2026-01-09T09:00");
-		shared.start().missedPeriods("job", job).check();
+		shared.start().missedPeriods("job", job, () -> null).check();
 		assertThat(shared.settled("job")).hasSize(4);
 		assertThat(output).containsOnlyOnce("The scheduled work");
 	}
@@ -245,8 +305,8 @@ class JobLifeTests {
 	void longOutageIsRecordedWithinBoundsAndWithOneWarning(CapturedOutput output) {
 		OnceJob job = job("0 * * * * *", "UTC");
 		VirtualRuns.call(start("2026-01-05T09:00", job), job, false);
-		start("2026-02-05T09:00", job).missedPeriods("job", job).check();
-		start("2026-02-05T09:00", job).missedPeriods("job", job).check();
+		start("2026-02-05T09:00", job).missedPeriods("job", job, () -> null).check();
+		start("2026-02-05T09:00", job).missedPeriods("job", job, () -> null).check();
 		assertThat(missed()).hasSize(1000).endsWith("2026-02-05T08:59:00Z");
 		assertThat(output).containsOnlyOnce("The scheduled work").contains("1000 periods");
 	}

@@ -142,6 +142,7 @@ class VirtualRuns implements RunStore {
 		try {
 			T result = work.run(List.of());
 			add(new StoredRun(stored.run().withEnd(Outcome.COMMITTED, Duration.ZERO), stored.offset()), null);
+			((CountedWork) work).ended(Outcome.COMMITTED);
 			return result;
 		}
 		catch (IOException ex) {

@@ -21,15 +21,16 @@ import org.lockspring.internal.report.Risk;
 import org.lockspring.jdbc.internal.OpenTransaction;
 import org.lockspring.jdbc.internal.TrailingWrites;
 import org.lockspring.sql.LockTables;
+import org.lockspring.sql.internal.SessionTenant;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
@@ -50,6 +51,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	static final String MANAGER_REMEDY = "Declare a JdbcTransactionManager or JpaTransactionManager bean for the database: "
 			+ "Spring Boot configures none beside another manager. Mark it as @Primary, or name it in @Transactional";
 
+	private static final String PLAIN_REMEDY = "Declare a plain @Transactional, or move the lock to a method with one";
+
 	private static final Pattern WITHOUT_JDBC = Pattern
 		.compile("org[.]springframework[.](kafka|amqp|jms|batch|data[.](mongodb|neo4j|couchbase))[.]");
 
@@ -67,6 +70,8 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 
 	private final SingletonSupplier<Optional<JoiningMethods>> joining;
 
+	private final SingletonSupplier<SessionTenant.Finder> sessions;
+
 	/**
 	 * Create an instance.
 	 * @param purpose what the transactions are for, a clause for exception messages
@@ -83,14 +88,36 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 			.ofNullable(beanFactory.getBeanProvider(TransactionAttributeSource.class).getIfAvailable()));
 		this.joining = SingletonSupplier
 			.of(() -> Optional.ofNullable(beanFactory.getBeanProvider(JoiningMethods.class).getIfAvailable()));
+		this.sessions = SingletonSupplier
+			.of(() -> beanFactory.getBeanProvider(SessionTenant.Finder.class).getIfAvailable(() -> List::of));
 		setTransactionAttributeSource((method, type) -> attribute(new Call(method, Objects.requireNonNull(type)),
 				OpenTransaction.hasCompleted(dataSource)));
 	}
 
-	private EarlyTransaction attribute(Call call, boolean afterCompletion) {
+	/** Return the transaction that a method declares; {@code null} if it has none. */
+	@Nullable TransactionAttribute declared(Call call) {
 		TransactionAttributeSource source = this.declarations.obtain().orElse(null);
-		TransactionAttribute declared = (source != null) ? source.getTransactionAttribute(call.method(), call.type())
-				: null;
+		return (source != null) ? source.getTransactionAttribute(call.method(), call.type()) : null;
+	}
+
+	/** Return whether a method declares {@code NOT_SUPPORTED} or {@code NEVER}. */
+	boolean isDeclaredNone(Call call) {
+		return EarlyTransaction.isNone(declared(call));
+	}
+
+	/** Return the tenant of the transaction that the thread has just begun. */
+	RunTenant tenant() {
+		return RunTenant.of(this.dataSource, this.sessions.obtain());
+	}
+
+	private EarlyTransaction attribute(Call call, boolean afterCompletion) {
+		TransactionAttribute declared = declared(call);
+		if (declared != null && EarlyTransaction.isNone(declared)) {
+			// The transactions around such a method share only its manager
+			DefaultTransactionAttribute ordinary = new DefaultTransactionAttribute();
+			ordinary.setQualifier(declared.getQualifier());
+			declared = ordinary;
+		}
 		// All callbacks share one method, but an inner one is another call
 		return new EarlyTransaction(call, declared,
 				call.equals(UNDECLARED) ? null : JoiningInterceptor.begunFor(call.method(), call.type()),
@@ -142,7 +169,7 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 						+ "@Transactional, or move the lock to a method with one");
 	}
 
-	private static String describe(Call call) {
+	static String describe(Call call) {
 		return ClassUtils.getShortName(call.type()) + "#" + call.method().getName();
 	}
 
@@ -183,6 +210,29 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 		}
 	}
 
+	/** Refuse a method that runs outside of transactions. */
+	void requireTransaction(Call call) {
+		if (isDeclaredNone(call)) {
+			throw new InvalidLockDefinitionException(describe(call),
+					this.purpose + ", but it runs outside of transactions", PLAIN_REMEDY);
+		}
+	}
+
+	/** Refuse such a method unless the library can skip its transaction advice. */
+	void requireNoScope(Call call) {
+		if (!joins(call).orElse(false)) {
+			throw emptyScope(call);
+		}
+	}
+
+	private static InvalidLockDefinitionException emptyScope(Call call) {
+		return new InvalidLockDefinitionException(describe(call),
+				"it has 'once' and runs outside of transactions, but Spring would keep its first connection and tenant, "
+						+ "because the lock and the transaction are not in one proxy that the library can change",
+				"Let one proxy that is not frozen apply both, without AspectJ weaving. Or declare a plain "
+						+ "@Transactional, and commit each step with REQUIRES_NEW");
+	}
+
 	/**
 	 * Check that the transaction of a method can write rows, and that the method joins
 	 * it.
@@ -190,19 +240,17 @@ final class DeclaredTransactions extends TransactionAspectSupport {
 	 */
 	void validate(Call call) {
 		TransactionAttribute attribute = attribute(call, false);
-		String problem = switch (attribute.getPropagationBehavior()) {
-			case TransactionDefinition.PROPAGATION_NOT_SUPPORTED, TransactionDefinition.PROPAGATION_NEVER ->
-				"it runs outside of transactions";
-			default -> attribute.isReadOnly() ? "a read-only transaction cannot write a row" : null;
-		};
 		String method = describe(call);
-		if (problem != null) {
-			throw new InvalidLockDefinitionException(method, this.purpose + ", but " + problem,
-					"Declare a plain @Transactional, or move the lock to a method with one");
+		if (attribute.isReadOnly()) {
+			throw new InvalidLockDefinitionException(method,
+					this.purpose + ", but a read-only transaction cannot write a row", PLAIN_REMEDY);
 		}
 		// A bean that is created later is checked when it is called
 		if (isDeclaredNew(call) && !joins(call).orElse(true)) {
 			throw secondTransaction(call);
+		}
+		if (isDeclaredNone(call) && !joins(call).orElse(true)) {
+			throw emptyScope(call);
 		}
 		String unfit = describeUnfitManager(attribute, call);
 		if (unfit != null) {

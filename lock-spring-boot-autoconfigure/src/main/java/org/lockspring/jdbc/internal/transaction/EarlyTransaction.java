@@ -54,10 +54,20 @@ final class EarlyTransaction extends DelegatingTransactionAttribute {
 		this.afterCompletion = afterCompletion;
 	}
 
+	/** Return whether a method declares {@code NOT_SUPPORTED} or {@code NEVER}. */
+	static boolean isNone(@Nullable TransactionAttribute declared) {
+		return declared != null && (declared.getPropagationBehavior() == PROPAGATION_NOT_SUPPORTED
+				|| declared.getPropagationBehavior() == PROPAGATION_NEVER);
+	}
+
 	boolean isFor(Method method, Class<?> type) {
+		return isCall(this.call, method, type);
+	}
+
+	static boolean isCall(Call call, Method method, Class<?> type) {
 		// Another bean may have a method with the same name and parameters
-		return this.call.type().isAssignableFrom(type) && AopUtils.getMostSpecificMethod(method, this.call.type())
-			.equals(AopUtils.getMostSpecificMethod(this.call.method(), this.call.type()));
+		return call.type().isAssignableFrom(type) && AopUtils.getMostSpecificMethod(method, call.type())
+			.equals(AopUtils.getMostSpecificMethod(call.method(), call.type()));
 	}
 
 	/** Return attributes that join this transaction. */

@@ -123,6 +123,7 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 
 	@Override
 	public void validate(Call call) {
+		this.transactions.requireTransaction(call);
 		this.transactions.validate(call);
 	}
 
@@ -143,6 +144,9 @@ public final class JdbcTransactionLocks implements TransactionLocks, AutoCloseab
 	@Override
 	public <T extends @Nullable Object> T execute(@Nullable Call call, SortedMap<String, LockRequest> locks,
 			Section<T> section) throws Throwable {
+		if (call != null) {
+			this.transactions.requireTransaction(call);
+		}
 		if (locks.isEmpty()) {
 			return this.transactions.run(call, List::of, section);
 		}

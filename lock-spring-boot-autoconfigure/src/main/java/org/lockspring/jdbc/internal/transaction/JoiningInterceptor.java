@@ -7,10 +7,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.lockspring.backend.TransactionLocks.Call;
+import org.lockspring.once.internal.RunScope;
 
 import org.springframework.transaction.NestedTransactionNotSupportedException;
 import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Tells an {@link EarlyTransaction} whether its method has asked for a rollback. Spring
@@ -37,10 +40,11 @@ final class JoiningInterceptor extends TransactionInterceptor {
 
 	@Override
 	public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-		EarlyTransaction early = begunFor(invocation.getMethod(),
-				Objects.requireNonNull(invocation.getThis()).getClass());
+		Class<?> type = Objects.requireNonNull(invocation.getThis()).getClass();
+		EarlyTransaction early = begunFor(invocation.getMethod(), type);
 		if (early == null) {
-			return this.delegate.invoke(invocation);
+			// Spring's empty scope would keep the first tenant's connection and session
+			return runsInSteps(invocation.getMethod(), type) ? invocation.proceed() : this.delegate.invoke(invocation);
 		}
 		Observed observed = new Observed(invocation, early, new AtomicBoolean());
 		if (early.isDeclaredNew()) {
@@ -55,6 +59,13 @@ final class JoiningInterceptor extends TransactionInterceptor {
 			}
 			return join(observed);
 		}
+	}
+
+	private boolean runsInSteps(Method method, Class<?> type) {
+		Call once = RunScope.current().call();
+		return once != null && EarlyTransaction.isCall(once, method, type)
+				&& !TransactionSynchronizationManager.isActualTransactionActive() && EarlyTransaction.isNone(
+						Objects.requireNonNull(getTransactionAttributeSource()).getTransactionAttribute(method, type));
 	}
 
 	/** The early transaction already is the scope that the method asks for. */

@@ -188,6 +188,15 @@ record RunTable(JdbcSession session) {
 		this.session.update(END, row(run, "before", Outcome.STARTED.name()));
 	}
 
+	/** Add a run that has succeeded, even if its period has been recorded as missed. */
+	void complete(StoredRun run) {
+		LockRun found = add(run);
+		if (found != null && found.outcome() == Outcome.MISSED) {
+			remove(found);
+			var unused = add(run);
+		}
+	}
+
 	/** Delete a run whose work has not started. */
 	void remove(LockRun run) {
 		delete(run.key(), run.period());

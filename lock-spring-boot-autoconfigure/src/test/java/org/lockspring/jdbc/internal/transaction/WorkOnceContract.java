@@ -472,8 +472,10 @@ abstract class WorkOnceContract {
 		store.add(new LockRun("jobs:{nightly}", old.toString(), old.plus(1, ChronoUnit.DAYS), Outcome.COMMITTED,
 				"first", old, Duration.ZERO));
 		for (String instance : List.of("first", "second")) {
-			instance(instance).getBean(OnceRuns.class).watch("nightly", new OnceJob("nightly", daily, true, false));
-			instance(instance).getBean(OnceRuns.class).watch("new job", new OnceJob("new job", daily, true, false));
+			instance(instance).getBean(OnceRuns.class)
+				.watch("nightly", new OnceJob("nightly", daily, true, false), () -> null);
+			instance(instance).getBean(OnceRuns.class)
+				.watch("new job", new OnceJob("new job", daily, true, false), () -> null);
 		}
 		await().untilAsserted(() -> assertThat(output).contains("The scheduled work of lock 'nightly' was not done"));
 		assertThat(lastRun("nightly").outcome()).isEqualTo(Outcome.MISSED);
