@@ -29,6 +29,7 @@ import org.lockspring.manual.ReadmeShop.Jobs;
 import org.lockspring.manual.ReadmeShop.Transfers;
 import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.Manual;
+import org.lockspring.testing.ManualScheduler;
 import org.lockspring.testing.MySqlServer;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
@@ -114,7 +115,7 @@ class ReadmeExamplesTests {
 	void eachJobRunsOnOneInstance() {
 		for (ConfigurableApplicationContext instance : this.instances) {
 			Jobs jobs = instance.getBean(Jobs.class);
-			jobs.deleteOldFiles();
+			instance.getBean(ManualScheduler.class).fire("deleteOldFiles");
 			jobs.createInvoices();
 			jobs.sendOutbox();
 		}

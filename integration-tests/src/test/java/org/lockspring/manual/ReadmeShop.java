@@ -13,6 +13,7 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.LeaderOnly;
 import org.lockspring.annotation.OnBusy;
 import org.lockspring.annotation.RejectDuplicates;
+import org.lockspring.testing.ManualScheduler;
 
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -28,8 +29,8 @@ import org.springframework.web.bind.annotation.RestController;
 
 /** An application that consists of the README's examples. */
 @EnableScheduling
-@Import({ ReadmeShop.Transfers.class, ReadmeShop.Jobs.class, ReadmeShop.Payments.class, ReadmeShop.Handlers.class,
-		ReadmeShop.Diary.class })
+@Import({ ManualScheduler.class, ReadmeShop.Transfers.class, ReadmeShop.Jobs.class, ReadmeShop.Payments.class,
+		ReadmeShop.Handlers.class, ReadmeShop.Diary.class })
 class ReadmeShop {
 
 	@Bean
@@ -101,7 +102,7 @@ class ReadmeShop {
 
 		// One instance runs it, and the others skip it. Nobody repeats a failed run
 		@Scheduled(cron = "0 0 3 * * *")
-		@DistributedLock(key = "cleanup", minHold = "10s", onBusy = OnBusy.SKIP)
+		@DistributedLock("cleanup")
 		public void deleteOldFiles() {
 			this.files.deleteOld();
 		}

@@ -33,7 +33,7 @@ final class Ledger implements AutoCloseable {
 	private static final Pattern PORT = Pattern.compile("PORT (\\d+) READY");
 
 	private static final List<Class<?>> CONTROLLERS = List.of(OnceJobs.class, NamedEditors.class, SharedReaders.class,
-			Submissions.class, StalledDeposits.class, Cleanups.class);
+			Submissions.class, StalledDeposits.class, Cleanups.class, CronJobs.class);
 
 	private static final Supplier<Path> classes = SingletonSupplier.of(ThrowingSupplier.of(Ledger::compile));
 

@@ -132,6 +132,8 @@ class RollingUpgradeTests {
 					assertStaleTokenIsRefused(old, current);
 					assertStaleTokenIsRefused(current, old);
 				}
+				assertOneRunOfATick(old, current, "first");
+				assertOneRunOfATick(current, old, "second");
 				assertDoneOnce(old, current, "first");
 				assertDoneOnce(current, old, "second");
 				assertThat(current.get("/actuator/health")).contains("\"UP\"");
@@ -262,6 +264,11 @@ class RollingUpgradeTests {
 		assertThat(stalled.get("/claim?key=alice&token={t}", token)).isEqualTo("claimed");
 		next.transfer();
 		assertThat(stalled.get("/claim?key=alice&token={t}", token)).contains("StaleFencingTokenException");
+	}
+
+	private static void assertOneRunOfATick(Ledger ahead, Ledger behind, String job) {
+		assertThat(List.of(ahead.get("/tick?job={j}", job), behind.get("/tick?job={j}", job))).containsExactly("ran",
+				"skipped");
 	}
 
 	private static void assertDoneOnce(Ledger first, Ledger second, String id) {

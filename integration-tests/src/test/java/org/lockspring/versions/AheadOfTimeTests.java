@@ -1,5 +1,7 @@
 package org.lockspring.versions;
 
+import java.io.IOException;
+
 import javax.sql.DataSource;
 
 import org.junit.jupiter.api.Tag;
@@ -11,6 +13,7 @@ import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.autoconfigure.LockHttpAutoConfiguration;
+import org.lockspring.autoconfigure.internal.annotation.TickScheduling;
 import org.lockspring.jdbc.internal.FencedBean;
 
 import org.springframework.aot.generate.ClassNameGenerator;
@@ -26,6 +29,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.aot.ApplicationContextAotGenerator;
 import org.springframework.javapoet.ClassName;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -57,6 +62,31 @@ class AheadOfTimeTests {
 		}
 		assertThat(hints.proxies().jdkProxyHints()).anyMatch((proxy) -> proxy.getProxiedInterfaces()
 			.containsAll(TypeReference.listOf(FencedBean.class, DataSource.class, InitializingBean.class)));
+	}
+
+	@Test
+	void generatedCodeHasTheProcessorThatKnowsTicks() throws IOException {
+		InMemoryGeneratedFiles files = new InMemoryGeneratedFiles();
+		DefaultGenerationContext generation = new DefaultGenerationContext(
+				new ClassNameGenerator(ClassName.get(Application.class)), files);
+		try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
+			context.register(CronJob.class, Application.class);
+			new ApplicationContextAotGenerator().processAheadOfTime(context, generation);
+		}
+		generation.writeGeneratedContent();
+		assertThat(files.getGeneratedFileContent(Kind.SOURCE,
+				TickScheduling.class.getName().replace('.', '/') + "__BeanDefinitions.java"))
+			.contains("TickScheduling::new");
+	}
+
+	@EnableScheduling
+	static class CronJob {
+
+		@Scheduled(cron = "@daily")
+		@DistributedLock("job")
+		public void run() {
+		}
+
 	}
 
 	static final class FinalDataSource extends DelegatingDataSource {

@@ -117,9 +117,10 @@ public @interface DistributedLock {
 	String ttl() default "";
 
 	/**
-	 * How long to wait for a busy lock, up to 24 h. Zero tries once. In the after-commit
-	 * callbacks of a Kafka, RabbitMQ or JMS listener, a blocking call that would fail
-	 * waits for a minute by default.
+	 * How long to wait for a busy lock, up to 24 h. Zero tries once. By default, a
+	 * blocking call that would fail waits for 5 s in an after-commit callback, and for up
+	 * to a minute after a Kafka, RabbitMQ or JMS listener has committed. An
+	 * {@code @Async} method without a result needs a wait time, or {@link OnBusy#SKIP}.
 	 * @return a duration such as {@code 5s}, by default zero, unless the property
 	 * {@code lock.wait-time} sets another default
 	 */
@@ -127,11 +128,12 @@ public @interface DistributedLock {
 
 	/**
 	 * How long to keep the lock, from its acquisition, even if the method ends earlier.
-	 * At most an explicit {@link #ttl}; it raises the default one. It prevents a second
-	 * run of a short job on a machine with a different clock. The attempts of one
-	 * {@code @Retryable} call share the lock, so that it does not block the retry. A
-	 * method with a cron schedule needs {@link #once}, or a value above its wait time. An
-	 * explicit {@code 0s} accepts repeated runs.
+	 * At most an explicit {@link #ttl}; it raises the default one. The attempts of one
+	 * {@code @Retryable} call share the lock, so that it does not block the retry.
+	 * <p>
+	 * A {@code @Scheduled} cron method runs each tick once without it. On etcd, ZooKeeper
+	 * and Redlock, such a method needs {@link #once}, or a value above its wait time. An
+	 * explicit {@code 0s} lets every instance run the tick.
 	 * @return a duration, by default zero
 	 */
 	String minHold() default "";
@@ -191,12 +193,16 @@ public @interface DistributedLock {
 	 * period.
 	 * <p>
 	 * The transaction of the method also records that the work is done, so that exactly
-	 * one run commits. A run that fails or crashes is repeated by the next caller.
+	 * one run commits. A run that fails or crashes is repeated by the next caller. A
+	 * method that declares {@code NOT_SUPPORTED} or {@code NEVER} commits its steps
+	 * itself, and runs at least once, but never again after a recorded success.
+	 * <p>
 	 * {@link #onBusy} applies to later callers too: they receive a
 	 * {@link org.lockspring.WorkAlreadyDoneException}, or skip the method. SKIP also
-	 * skips it while another caller still does the work, which may fail. Use it only if
-	 * somebody calls again, as a scheduler does. A Kafka, RabbitMQ, JMS or after-commit
-	 * listener needs no SKIP: a duplicate of committed work is acknowledged.
+	 * skips it while another caller still does the work, which may fail. Under an HTTP
+	 * request or a message, a method without {@code @Scheduled} therefore waits for that
+	 * caller, and then fails as busy. A Kafka, RabbitMQ, JMS or after-commit listener
+	 * needs no SKIP: a duplicate of committed work is acknowledged.
 	 * <p>
 	 * The database's clock determines the period, which the method finds in
 	 * {@link org.lockspring.once.CurrentRun}. Work never begins before its tick. Clocks

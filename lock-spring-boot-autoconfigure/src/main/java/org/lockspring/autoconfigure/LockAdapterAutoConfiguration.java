@@ -4,6 +4,7 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.autoconfigure.internal.LockProperties;
+import org.lockspring.autoconfigure.internal.annotation.SchedulerLockCheck;
 import org.lockspring.autoconfigure.internal.boot.BootSpecific;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.core.LockOperations;
@@ -37,6 +38,7 @@ public final class LockAdapterAutoConfiguration implements AopInfrastructureBean
 
 	@Configuration(proxyBeanMethods = false)
 	@ConditionalOnClass(LockProvider.class)
+	@Import({ ReporterConfiguration.class, SchedulerLockCheck.class })
 	static class ShedLock implements AopInfrastructureBean {
 
 		private static final String COMPATIBLE = "lock.shedlock.compatible";

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,6 +12,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockNotAcquiredException;
+import org.lockspring.memory.MemoryLockBackend;
+import org.lockspring.testing.ManualScheduler;
 
 import org.springframework.aop.support.AopUtils;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -38,6 +41,12 @@ class DistributedLockAspectTests {
 	void aspectIsIncludedToo(Class<? extends Callable<?>> scenario) throws Exception {
 		assertThat(new WeavingLoader(this.directory, WeavingLoader.APPLICATION + WeavingLoader.ASPECT).run(scenario))
 			.isEqualTo("done");
+	}
+
+	@Test
+	@Tag("extended")
+	void jobsTakeTicksButCannotRunInSteps() throws Exception {
+		assertThat(new WeavingLoader(this.directory, WeavingLoader.APPLICATION).run(Jobs.class)).isEqualTo("done");
 	}
 
 	@Test
@@ -104,6 +113,27 @@ class DistributedLockAspectTests {
 				.withMessageContaining("lock.annotation.mode=aspectj");
 			assertThatExceptionOfType(IllegalStateException.class)
 				.isThrownBy(() -> WovenClasses.Service.staticMethod("a"));
+		}
+
+	}
+
+	static class Jobs implements Callable<String> {
+
+		@Override
+		public String call() {
+			aspectj(WovenClasses.Cron.class, ManualScheduler.class).withBean(MemoryLockBackend.class)
+				.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory")
+				.run((context) -> {
+					context.getBean(ManualScheduler.class).fire("run");
+					assertThat(context.getBean(MemoryLockBackend.class).findAll("application:tick:{", 2))
+						.singleElement()
+						.satisfies((entry) -> assertThat(entry.owner()).startsWith("2030-01-01T01:00:00Z"));
+				});
+			WorkOnceStartTests.withDatabase(WovenClasses.Stepped.class)
+				.withPropertyValues("lock.annotation.mode=aspectj")
+				.run((context) -> assertThat(Locks.refusal(context)).hasMessageContainingAll("Stepped#run",
+						"without AspectJ weaving"));
+			return "done";
 		}
 
 	}

@@ -7,10 +7,15 @@ import java.lang.annotation.Target;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import org.lockspring.CurrentLock;
+import org.lockspring.LockMode;
 import org.springframework.resilience.annotation.EnableResilientMethods;
 import org.springframework.resilience.annotation.Retryable;
 import org.springframework.retry.annotation.Backoff;
 import org.springframework.retry.annotation.EnableRetry;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
 
 /**
  * Classes that only {@link WeavingLoader} weaves.
@@ -18,6 +23,25 @@ import org.springframework.retry.annotation.EnableRetry;
 final class WovenClasses {
 
 	private WovenClasses() {
+	}
+
+	@EnableScheduling
+	static class Cron {
+
+		@Scheduled(cron = "@hourly", zone = "UTC")
+		@DistributedLock("cron")
+		public void run() {
+		}
+
+	}
+
+	static class Stepped {
+
+		@Transactional(propagation = Propagation.NOT_SUPPORTED)
+		@DistributedLock(key = "stepped", mode = LockMode.CORRECTNESS, once = "@daily")
+		public void run() {
+		}
+
 	}
 
 	static class Service {

@@ -24,8 +24,9 @@ class InterestJob {
 	}
 
 	/**
-	 * Run on one instance per tick: the others find the lock busy and skip, also those
-	 * whose clock is up to 10 seconds late, as it stays held for that long.
+	 * Run on the instance that takes the tick first. Only the Redlock profile needs the
+	 * other attributes: its store has no ticks, so the lock stays held for 10 seconds,
+	 * and an instance that is late finds it busy.
 	 */
 	@Scheduled(cron = "${ledger.interest-cron}")
 	@DistributedLock(key = "daily-interest", ttl = "20s", minHold = "10s", waitTime = "0s", onBusy = OnBusy.SKIP)

@@ -74,6 +74,15 @@ public final class StoredNames {
 	}
 
 	/**
+	 * Return names for the entries in which cron jobs keep their latest tick.
+	 * @param namespace the namespace
+	 * @return names that differ from those of all locks
+	 */
+	public static StoredNames ofTicks(String namespace) {
+		return new StoredNames(namespace, "tick:");
+	}
+
+	/**
 	 * Return the beginning of names for what a store keeps beside a lock's entry.
 	 * @param name the name of the lock
 	 * @param kind a word of up to 10 letters

@@ -1,139 +1,120 @@
 package org.lockspring.autoconfigure.internal.annotation;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.LocalDateTime;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import org.jspecify.annotations.Nullable;
-import org.lockspring.LockMode;
-import org.lockspring.LockRequest;
-import org.lockspring.annotation.DistributedLock;
-import org.lockspring.annotation.OnBusy;
+import org.lockspring.annotation.internal.cron.TickRules;
 import org.lockspring.annotation.internal.method.LockDeclarations;
 import org.lockspring.annotation.internal.method.LockedMethod;
-import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.core.LockBackends;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.format.annotation.DurationFormat;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.support.CronExpression;
-import org.springframework.util.StringUtils;
 
-/**
- * Refuses a cron method whose lock is free again when an instance with a slower clock, or
- * one that has waited, gets to the same tick.
- */
+/** Reports locked cron methods that would run a tick twice, or skip the next one. */
 record CronCheck(ConfigurableListableBeanFactory beans, Reporter reporter) {
 
-	/** Far more than synchronized clocks differ. */
-	private static final Duration MIN_HOLD = Duration.ofSeconds(10);
+	/** More than the ticks of one minute, or of one hour. */
+	private static final int COMPARED_TICKS = 62;
 
 	void check(LockedMethod method) {
-		List<String> crons = crons(method);
-		// Readers and holders of permits are meant to run side by side
-		List<LockRequest> locks = method.locks()
-			.stream()
-			.map(PlannedLock::request)
-			.filter((request) -> !request.shared() && request.permits() == 1)
-			.toList();
-		if (crons.isEmpty() || locks.isEmpty() || method.isOnce() || method.leadership() != null
-				|| longest(locks, LockRequest::minHold).compareTo(longest(locks, LockRequest::waitTime)) > 0) {
+		Duration period = shortestPeriod(method.method()).orElse(null);
+		if (period == null || method.isOnce()) {
 			return;
 		}
-		List<MergedAnnotation<DistributedLock>> declarations = LockDeclarations.find(method.method(), method.type())
-			.subList(0, method.locks().size());
-		boolean accepted = !method.hasMinHold()
-				&& declarations.stream().anyMatch((lock) -> StringUtils.hasText(resolve(lock.getString("minHold"))));
-		if (!accepted) {
-			this.reporter.refuse(Risk.REPEATED_TICK, method.toString(),
-					"it has a cron schedule, but neither 'once' nor a minHold above its waitTime, so an instance whose "
-							+ "clock lags, or that waits for the lock, runs the same tick again",
-					"Write %s. If repeated runs do no harm, write minHold = \"0s\"".formatted(declarations.stream()
-						.map((lock) -> corrected(lock, locks, crons))
-						.collect(Collectors.joining(" "))));
+		TickRules rules = new TickRules(method, this.beans, this.reporter);
+		checkHold(method.toString(), "minHold", rules.minHold(), period);
+		if (!rules.wantsTicks() || rules.minHold().compareTo(rules.waitTime()) > 0) {
+			return;
+		}
+		if (rules.store() == null) {
+			refuse(rules, period, "its store cannot remember ticks",
+					"Or keep the locks in 'redis', 'jdbc' or 'mongodb'");
+		}
+		else if (!hasBean(TickScheduling.class)) {
+			refuse(rules, period, "the library cannot see its ticks",
+					"Or let @EnableScheduling create the ScheduledAnnotationBeanPostProcessor, and let the method's bean "
+							+ "be declared with its own class");
 		}
 	}
 
-	private List<String> crons(LockedMethod method) {
-		List<String> crons = MergedAnnotations.from(method.method())
+	private void refuse(TickRules rules, Duration period, String cause, String alternative) {
+		LockedMethod method = rules.method();
+		// The lock of a transaction cannot outlast it
+		boolean holds = rules.waitTime().compareTo(period) < 0
+				&& !(method.hasTokens() && this.beans.getBeanProvider(LockBackends.class)
+					.stream()
+					.anyMatch((all) -> all.transactions() != null));
+		String attributes = holds
+				? "onBusy = OnBusy.SKIP, and a minHold between its waitTime (%s) and its period (%s) that is within its ttl"
+					.formatted(text(rules.waitTime()), text(period))
+				: "mode = LockMode.CORRECTNESS, onBusy = OnBusy.SKIP, and its cron expression as 'once'";
+		String composed = LockDeclarations.find(method.method(), method.type())
+			.stream()
+			.filter((lock) -> lock.getDistance() > 0)
+			.map((lock) -> " inside @" + lock.getRoot().getType().getSimpleName())
+			.findFirst()
+			.orElse("");
+		this.reporter.refuse(Risk.REPEATED_TICK, method.toString(),
+				cause + ", so an instance whose clock lags, or that waits for the lock, runs the same tick again",
+				"Give the @DistributedLock%s %s. %s. If repeated runs do no harm, give it minHold = \"0s\""
+					.formatted(composed, attributes, alternative));
+	}
+
+	/** Warn of a lock that is still held at the next tick. Some throttle on purpose. */
+	void checkHold(String method, String attribute, Duration hold, Duration period) {
+		if (hold.compareTo(period) >= 0) {
+			this.reporter.warn(Risk.SKIPPED_TICK, method,
+					"its %s of %s lasts until its next tick, which can follow after %s, so that run is skipped"
+						.formatted(attribute, text(hold), text(period)),
+					"Choose a shorter " + attribute);
+		}
+	}
+
+	/** Return the least time between two ticks; empty if no cron schedule runs it. */
+	Optional<Duration> shortestPeriod(Method method) {
+		List<LocalDateTime> ticks = MergedAnnotations.from(method)
 			.stream(Scheduled.class)
-			.map((scheduled) -> scheduled.getString("cron"))
-			.filter((cron) -> CronExpression.isValidExpression(resolve(cron)))
-			.toList();
-		return (crons.isEmpty()
-				|| this.beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, false, false).length > 0)
-						? crons : List.of();
-	}
-
-	private String resolve(String text) {
-		return text.contains("${") ? Objects.requireNonNullElse(this.beans.resolveEmbeddedValue(text), "") : text;
-	}
-
-	private static Duration longest(List<LockRequest> locks, Function<LockRequest, @Nullable Duration> attribute) {
-		return locks.stream()
-			.map((lock) -> Objects.requireNonNullElse(attribute.apply(lock), Duration.ZERO))
-			.max(Comparator.naturalOrder())
-			.orElseThrow();
-	}
-
-	/** Return the source of an annotation that runs each tick once. */
-	private String corrected(MergedAnnotation<DistributedLock> lock, List<LockRequest> locks, List<String> crons) {
-		Map<String, Object> attributes = new LinkedHashMap<>(Map.of("key", lock.getString("key")));
-		attributes.putAll(lock.filterDefaultValues().filterAttributes((name) -> !name.equals("value")).asMap());
-		if (attributes.get("mode") == LockMode.CORRECTNESS && this.beans.getBeanProvider(LockBackends.class)
-			.stream()
-			.anyMatch((backends) -> backends.transactions() != null)) {
-			// The lock of a transaction cannot outlast it
-			attributes.put("once", crons.get(0));
-		}
-		else if (longest(locks, LockRequest::minHold).isZero()) {
-			long millis = minHold(locks, crons).toMillis();
-			attributes.put("minHold", (millis % 1000 == 0) ? millis / 1000 + "s" : millis + "ms");
-		}
-		attributes.put("waitTime", "0s");
-		attributes.put("onBusy", OnBusy.SKIP);
-		return attributes.entrySet()
-			.stream()
-			.map((attribute) -> attribute.getKey() + " = " + source(attribute.getValue()))
-			.collect(Collectors.joining(", ", "@DistributedLock(", ")"));
-	}
-
-	/** A longer one would exceed the ttl, or skip the next tick. */
-	private Duration minHold(List<LockRequest> locks, List<String> crons) {
-		List<LocalDateTime> ticks = crons.stream()
-			.map((cron) -> CronExpression.parse(resolve(cron)))
+			// Without scheduling, the placeholders need not exist
+			.filter((scheduled) -> hasBean(ScheduledAnnotationBeanPostProcessor.class))
+			.map((scheduled) -> resolve(scheduled.getString("cron")))
+			.filter(CronExpression::isValidExpression)
+			.map(CronExpression::parse)
 			.flatMap((cron) -> Stream
 				.iterate(cron.next(LocalDateTime.of(2000, 1, 1, 0, 0)), Objects::nonNull, cron::next)
-				.limit(61))
+				.limit(COMPARED_TICKS))
 			.distinct()
 			.sorted()
 			.toList();
-		Stream.Builder<Duration> limits = Stream.<Duration>builder().add(MIN_HOLD);
-		for (int i = 1; i < ticks.size(); i++) {
-			limits.add(Duration.between(ticks.get(i - 1), ticks.get(i)).dividedBy(2));
-		}
-		locks.forEach((lock) -> limits.add(Objects.requireNonNullElse(lock.ttl(), MIN_HOLD)));
-		return limits.build().min(Comparator.naturalOrder()).orElseThrow();
+		return IntStream.range(1, ticks.size())
+			.mapToObj((i) -> Duration.between(ticks.get(i - 1), ticks.get(i)))
+			.min(Comparator.naturalOrder());
 	}
 
-	private static String source(Object value) {
-		if (value instanceof Enum<?> constant) {
-			return constant.getDeclaringClass().getSimpleName() + "." + constant.name();
-		}
-		return (value instanceof String text) ? '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"'
-				: value.toString();
+	private boolean hasBean(Class<?> type) {
+		return this.beans.getBeanNamesForType(type, false, false).length > 0;
+	}
+
+	String resolve(String text) {
+		return Objects.requireNonNullElse(this.beans.resolveEmbeddedValue(text), "");
+	}
+
+	private static String text(Duration duration) {
+		return duration.isZero() ? "0s" : DurationFormatterUtils.print(duration, DurationFormat.Style.COMPOSITE);
 	}
 
 }

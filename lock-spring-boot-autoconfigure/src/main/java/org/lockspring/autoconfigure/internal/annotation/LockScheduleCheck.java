@@ -58,10 +58,10 @@ final class LockScheduleCheck {
 						.collect(Collectors.joining(", ")),
 					"these scheduled methods may wait for their locks and occupy all threads of the scheduler, so "
 							+ "other scheduled methods cannot run meanwhile",
-					"Set waitTime = \"0s\" with onBusy = OnBusy.SKIP, or "
-							+ ((scheduler instanceof SimpleAsyncTaskScheduler) ? "use a fixed rate or a cron expression"
-									: "raise spring.task.scheduling.pool.size, or use virtual threads "
-											+ "(spring.threads.virtual.enabled=true) with a fixed rate or a cron expression")));
+					((scheduler instanceof SimpleAsyncTaskScheduler) ? "Use a fixed rate or a cron expression"
+							: "Raise spring.task.scheduling.pool.size, or use virtual threads "
+									+ "(spring.threads.virtual.enabled=true) with a fixed rate or a cron expression")
+							+ ". If a run may be left out, set waitTime = \"0s\" with onBusy = OnBusy.SKIP instead"));
 		}
 	}
 
