@@ -3,6 +3,7 @@ package org.lockspring.upgrade;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 import javax.sql.DataSource;
 
@@ -19,6 +20,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.mongodb.FencedDocuments;
+import org.lockspring.testing.ManualScheduler;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
@@ -36,6 +38,7 @@ import org.springframework.data.mongodb.MongoTransactionManager;
 import org.springframework.data.mongodb.core.MongoTemplate;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
 
@@ -139,6 +142,21 @@ class StoredDataTests {
 		application(Fixtures.mongoDb("mongodb.jsonl")).run(StoredDataTests::assertNamedLockIsHeld);
 	}
 
+	@Test
+	@UsesServer("redis")
+	void tickStaysTakenInRedis() throws IOException {
+		try (RedisServer redis = RedisServer.start()) {
+			Fixtures.restore("tick.tsv", redis);
+			AtomicInteger runs = new AtomicInteger();
+			application(redis).withBean(ManualScheduler.class).withBean("files", Cleanup.class, runs).run((context) -> {
+				context.getBean(ManualScheduler.class).fire("deleteOld");
+				assertThat(runs).hasValue(0);
+				context.getBean(ManualScheduler.class).fire("deleteOld");
+				assertThat(runs).hasValue(1);
+			});
+		}
+	}
+
 	private static void assertTokensContinue(ApplicationContext context, String key, long stored) {
 		FencingGuard guard = context.getBean(FencingGuard.class);
 		String resource = "shop:{" + key + "}";
@@ -217,6 +235,23 @@ class StoredDataTests {
 		@DistributedLock(key = "report", mode = LockMode.CORRECTNESS, once = "0 0 0 * * *")
 		public String report() {
 			return "done";
+		}
+
+	}
+
+	@EnableScheduling
+	static class Cleanup {
+
+		private final AtomicInteger runs;
+
+		Cleanup(AtomicInteger runs) {
+			this.runs = runs;
+		}
+
+		@Scheduled(cron = "0 0 3 * * *", zone = "UTC")
+		@DistributedLock("cleanup")
+		public void deleteOld() {
+			this.runs.incrementAndGet();
 		}
 
 	}
