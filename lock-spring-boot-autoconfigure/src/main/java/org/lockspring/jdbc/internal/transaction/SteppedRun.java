@@ -3,6 +3,7 @@ package org.lockspring.jdbc.internal.transaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 import org.jspecify.annotations.Nullable;
@@ -56,7 +57,7 @@ final class SteppedRun {
 	}
 
 	/** Return the work of the first transaction, which leaves no record. */
-	Section<@Nullable LockRun> lookup() {
+	Section<Optional<LockRun>> lookup() {
 		return new Lookup(() -> this.home = new Home(this.transactions.tenant(), this.table.session().location()));
 	}
 
@@ -148,12 +149,12 @@ final class SteppedRun {
 	private record Home(RunTenant tenant, Location location) {
 	}
 
-	private record Lookup(Runnable begun) implements Section<@Nullable LockRun>, DeniableWork {
+	private record Lookup(Runnable begun) implements Section<Optional<LockRun>>, DeniableWork {
 
 		@Override
-		public @Nullable LockRun run(List<FencingToken> tokens) {
+		public Optional<LockRun> run(List<FencingToken> tokens) {
 			this.begun.run();
-			return null;
+			return Optional.empty();
 		}
 
 		@Override
