@@ -52,6 +52,7 @@ import static org.springframework.test.web.servlet.request.MockMvcRequestBuilder
 
 /** Work whose refusal nobody would hear, on instances with default settings. */
 @Tag("slow")
+@Tag("alone")
 @UsesServer("h2")
 class BackgroundWorkTests {
 

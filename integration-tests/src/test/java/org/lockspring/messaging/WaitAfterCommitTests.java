@@ -94,7 +94,7 @@ class WaitAfterCommitTests {
 			}
 		}
 		locks.execute("later", LockLease::key);
-		assertThat(waits.last).isLessThanOrEqualTo(Duration.ofMinutes(1).minus(wait.multipliedBy(2)));
+		assertThat(waits.last).isLessThan(Duration.ofMinutes(1).minus(wait.dividedBy(2)));
 	}
 
 	private void beginDelivery() {

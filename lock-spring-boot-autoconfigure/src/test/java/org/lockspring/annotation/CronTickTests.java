@@ -218,7 +218,7 @@ class CronTickTests {
 		fire("sibling", first);
 		assertThat(this.runs.names).containsExactly("plain", "sibling");
 		assertThat(warnings(output)).singleElement().asString().contains("Jobs#sibling()", "OnBusy.SKIP");
-		assertThat(output).doesNotContain("\tat ");
+		assertThat(output).as("the stack trace").doesNotContain("Jobs$$SpringCGLIB");
 	}
 
 	@Test

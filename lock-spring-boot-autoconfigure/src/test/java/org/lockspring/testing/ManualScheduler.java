@@ -45,6 +45,11 @@ public final class ManualScheduler extends ConcurrentTaskScheduler {
 	}
 
 	@Override
+	public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Instant start, Duration delay) {
+		return null;
+	}
+
+	@Override
 	public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, Duration delay) {
 		return null;
 	}
