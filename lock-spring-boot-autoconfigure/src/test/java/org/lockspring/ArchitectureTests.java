@@ -133,18 +133,17 @@ class ArchitectureTests {
 	 * server, and that no declaration could make right.
 	 */
 	private static final Set<String> EVENTS = Set.of("Alarms#start", "BlockedLocks#add", "CacheRepair#apply",
-			"Campaign#awaitDecision", "CronJob#call", "CronJob#take", "FactoryConnections#accept",
-			"FenceClaim#requireAccepted", "FencedR2dbcTransactionManager#abandon", "LeaseLoss#publish",
-			"LeaderElection#failed", "LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon",
-			"ListenerGuard#committed", "ListenerGuard#pause", "LockCoordinator#reportHold",
-			"LockCoordinator#reportStop", "LockCoordinator#reportWait",
-			"LockMongoAutoConfiguration#distributedLockMongoFenceInitializer", "LockProblems#log",
-			"LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run", "LockedSection#leaveQuietly",
-			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
-			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
-			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",
-			"Takeover#terminate", "TableCleanup#run", "TransactionClaims#notRestored", "TransactionFence#acquired",
-			"TransactionFence#fence");
+			"Campaign#awaitDecision", "CronJob#take", "FactoryConnections#accept", "FenceClaim#requireAccepted",
+			"FencedR2dbcTransactionManager#abandon", "LeaseLoss#publish", "LeaderElection#failed",
+			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
+			"ListenerGuard#pause", "LockCoordinator#reportHold", "LockCoordinator#reportStop",
+			"LockCoordinator#reportWait", "LockMongoAutoConfiguration#distributedLockMongoFenceInitializer",
+			"LockProblems#log", "LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run",
+			"LockedSection#leaveQuietly", "LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers",
+			"LostTransactions#close", "MissedPeriods#log", "NamedReleases#release", "OutageLog#failed",
+			"OversizedHeader#warn", "RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow",
+			"SpareConnection#use", "TakenTick#follow", "Takeover#terminate", "TableCleanup#run",
+			"TransactionClaims#notRestored", "TransactionFence#acquired", "TransactionFence#fence");
 
 	@ArchTest
 	static final ArchTests layout = ArchTests.in(LayoutRules.class);

@@ -137,7 +137,7 @@ class TickStoreTests {
 			schedulers.get(0).fire("skipping");
 			assertThat(this.runs).as("after a tick was given back").hasSize(1);
 		}));
-		assertThat(output).doesNotContain("CronJob");
+		assertThat(output).doesNotContain("CronJob", "TakenTick");
 	}
 
 	@EnableScheduling

@@ -107,7 +107,7 @@ class CronTickTests {
 	}
 
 	private static List<String> warnings(CapturedOutput output) {
-		return output.getOut().lines().filter((line) -> line.matches(".*WARN.*CronJob.*")).toList();
+		return output.getOut().lines().filter((line) -> line.matches(".*WARN.*(CronJob|TakenTick).*")).toList();
 	}
 
 	@ParameterizedTest
@@ -200,12 +200,22 @@ class CronTickTests {
 	}
 
 	@Test
-	void asynchronousMethodKeepsItsTick() {
+	void asyncMethodGivesItsTickBackOnlyIfItDoesNotStart(CapturedOutput output) {
 		ApplicationContext first = start(Background.class);
+		ApplicationContext second = start(Background.class);
+		ApplicationContext third = start(Background.class);
+		LockLease busy = hold(second, "later");
 		fire("later", first);
-		await().until(() -> this.runs.size() == 1 && !first.getBean(LockTemplate.class).isLocked("later"));
-		assertThat(this.store.findAll("application:tick:{", 10)).singleElement()
-			.satisfies((entry) -> assertThat(entry.owner()).startsWith("2030-01-01T01:00:00Z "));
+		await().until(() -> this.store.findAll("application:tick:{", 1).get(0).owner().contains("00:59:59"));
+		assertThat(warnings(output)).singleElement().asString().contains("Background#later()");
+		assertThat(output).doesNotContain("Unexpected exception occurred invoking async method");
+
+		busy.close();
+		fire("later", second);
+		await().until(() -> this.runs.size() == 1 && !second.getBean(LockTemplate.class).isLocked("later"));
+		fire("later", third);
+		assertThat(this.store.findAll("application:tick:{", 1).get(0).owner()).startsWith("2030-01-01T01:00:00Z ");
+		assertThat(this.runs.size()).isEqualTo(1);
 	}
 
 	@Test

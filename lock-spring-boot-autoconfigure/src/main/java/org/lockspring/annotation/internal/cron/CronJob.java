@@ -1,5 +1,6 @@
 package org.lockspring.annotation.internal.cron;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -11,8 +12,6 @@ import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.LockNotAcquiredException;
-import org.lockspring.annotation.internal.call.ScheduledCall;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.internal.StoredNames;
@@ -33,6 +32,8 @@ public final class CronJob implements SchedulingAwareRunnable {
 	private final Runnable call;
 
 	private final PlannedTicks ticks;
+
+	private final AsyncTicks async = new AsyncTicks();
 
 	private final String beanName;
 
@@ -56,8 +57,10 @@ public final class CronJob implements SchedulingAwareRunnable {
 	 * Return the task to schedule in place of Spring's.
 	 * @param rules called at the first tick, when the beans of the locks exist
 	 */
-	public static CronTask around(CronTask task, String beanName, Object bean, Supplier<TickRules> rules) {
+	public static CronTask around(CronTask task, String beanName, Object bean, Method method,
+			Supplier<TickRules> rules) {
 		CronJob job = new CronJob(task, beanName, bean, rules);
+		job.async.attach(bean, method);
 		return new CronTask(job, job.ticks);
 	}
 
@@ -72,7 +75,11 @@ public final class CronJob implements SchedulingAwareRunnable {
 		TickEntry entry = new TickEntry(this.store.get().orElseThrow(), name(), tick,
 				twoPeriods.isZero() ? MAX_TTL : Collections.min(List.of(twoPeriods, MAX_TTL)));
 		if (take(entry, tick)) {
-			call(entry, tick);
+			TakenTick taken = new TakenTick(method(), tick, entry);
+			taken.follow(() -> {
+				this.async.submit(taken, this.call);
+				return null;
+			});
 		}
 	}
 
@@ -109,36 +116,6 @@ public final class CronJob implements SchedulingAwareRunnable {
 				.formatted(method(), tick, taken));
 		}
 		return taken == null;
-	}
-
-	private void call(TickEntry entry, Instant tick) {
-		ScheduledCall followed = ScheduledCall.follow(method());
-		boolean failed = true;
-		try (followed) {
-			this.call.run();
-			failed = false;
-		}
-		catch (LockNotAcquiredException ex) {
-			if (followed.mayHaveStarted(true)) {
-				throw ex;
-			}
-			logger.warn("%s has not run its tick of %s. %s".formatted(method(), tick, ex.getMessage()));
-		}
-		finally {
-			if (!followed.mayHaveStarted(failed)) {
-				giveBack(entry);
-			}
-		}
-	}
-
-	/** The instance that holds the lock for another job may have this tick next. */
-	private void giveBack(TickEntry entry) {
-		try {
-			entry.giveBack();
-		}
-		catch (RuntimeException ex) {
-			logger.debug(method() + " has not started, and cannot give its tick back", ex);
-		}
 	}
 
 	private LockedMethod method() {

@@ -93,7 +93,7 @@ public final class TickScheduling extends ScheduledAnnotationBeanPostProcessor {
 		Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
 		String name = Objects.requireNonNull(beanName.get());
 		UnaryOperator<CronTask> job = LockDeclarations.find(method, type).isEmpty() ? UnaryOperator.identity()
-				: (task) -> CronJob.around(task, name, bean, () -> rules(method, type));
+				: (task) -> CronJob.around(task, name, bean, method, () -> rules(method, type));
 		with(wrapper, job, () -> super.processScheduled(scheduled, method, bean));
 	}
 
