@@ -149,7 +149,7 @@ class TickStoreTests {
 			this.runs = runs;
 		}
 
-		/** It waits, because the release of the last run may be under way. */
+		/** The job waits, because the release of the last run may be under way. */
 		@Scheduled(cron = "@hourly")
 		@DistributedLock(key = "plain", waitTime = "1m")
 		public void plain() {

@@ -168,7 +168,7 @@ class CronTickTests {
 		}
 		await().until(() -> this.runs.size() == 1 && this.store.find("application:{cleanup}") == null);
 		unblocked.complete(null);
-		// Its only thread runs the tasks in the order of their times
+		// The scheduler's only thread runs its tasks in the order of their times
 		var unused = blocked.schedule(ended::incrementAndGet, BEFORE_A_TICK.instant().plusMillis(100));
 		await().until(() -> ended.get() == 1);
 		assertThat(this.runs.size()).isEqualTo(1);
