@@ -3,8 +3,10 @@ package org.lockspring.upgrade;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -27,6 +29,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * An instance of {@link LedgerProgram} in a JVM of its own, compiled against the release.
+ * A cold start costs several times as much as a test, so the next instance of the same
+ * library gets that JVM. A test class ends with {@link #endJvms()}.
  */
 final class Ledger implements AutoCloseable {
 
@@ -37,7 +41,14 @@ final class Ledger implements AutoCloseable {
 
 	private static final Supplier<Path> classes = SingletonSupplier.of(ThrowingSupplier.of(Ledger::compile));
 
+	private static final Map<Path, TestJvm> idleJvms = new HashMap<>();
+
+	private final Path library;
+
 	private final TestJvm jvm;
+
+	/** How much earlier instances have printed in that JVM. */
+	private final int printed;
 
 	private final Supplier<RestClient> client = SingletonSupplier.of(this::connect);
 
@@ -46,12 +57,24 @@ final class Ledger implements AutoCloseable {
 		List<String> all = new ArrayList<>(properties);
 		all.addAll(List.of("server.address=127.0.0.1", "server.port=0", "lock.ttl=1h",
 				"management.health.redis.enabled=false"));
+		// Tests leave locks held
+		all.addAll(List.of("server.shutdown=immediate", "spring.lifecycle.timeout-per-shutdown-phase=1s"));
 		// Its periods count from 1970 in both libraries, which is what they must agree on
 		all.add("lock.intended.once-with-duration=OnceJobs#duration");
 		all.add("spring.main.sources=" + CONTROLLERS.stream().map(Class::getName).collect(Collectors.joining(",")));
-		// The ledger starts dozens of times, and the other programs test the linkage
-		this.jvm = TestJvm.startUnverified(Release.classPath(classes.get(), library), LedgerProgram.class,
-				all.stream().map("--"::concat).toList());
+		this.library = library;
+		this.jvm = Objects.requireNonNullElseGet(idleJvms.remove(library), () -> startJvm(library));
+		this.printed = this.jvm.output().length();
+		this.jvm.send(all.stream().map("--"::concat).collect(Collectors.joining("\t")));
+	}
+
+	private static TestJvm startJvm(Path library) {
+		return TestJvm.startUnverified(Release.classPath(classes.get(), library), LedgerProgram.class, List.of());
+	}
+
+	static void endJvms() {
+		idleJvms.values().forEach(TestJvm::close);
+		idleJvms.clear();
 	}
 
 	private static Path compile() throws IOException {
@@ -60,8 +83,7 @@ final class Ledger implements AutoCloseable {
 	}
 
 	private RestClient connect() {
-		this.jvm.awaitOutput(" READY");
-		String port = PORT.matcher(this.jvm.output()).results().findFirst().orElseThrow().group(1);
+		String port = PORT.matcher(awaitOutput(" READY")).results().findFirst().orElseThrow().group(1);
 		SimpleClientHttpRequestFactory requests = new SimpleClientHttpRequestFactory();
 		requests.setReadTimeout(TestJvm.PATIENCE);
 		return RestClient.builder()
@@ -69,6 +91,12 @@ final class Ledger implements AutoCloseable {
 			.requestInterceptor(this::send)
 			.baseUrl("http://127.0.0.1:" + port)
 			.build();
+	}
+
+	/** Wait until this instance has printed a text, and return its output. */
+	private String awaitOutput(String text) {
+		this.jvm.await(TestJvm.PATIENCE, () -> this.jvm.output().indexOf(text, this.printed) >= 0);
+		return this.jvm.output().substring(this.printed);
 	}
 
 	private ClientHttpResponse send(HttpRequest request, byte[] body, ClientHttpRequestExecution execution) {
@@ -138,7 +166,9 @@ final class Ledger implements AutoCloseable {
 
 	@Override
 	public void close() {
-		this.jvm.close();
+		this.jvm.send("close");
+		awaitOutput("LEDGER CLOSED");
+		idleJvms.put(this.library, this.jvm);
 	}
 
 }

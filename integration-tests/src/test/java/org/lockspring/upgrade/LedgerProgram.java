@@ -1,5 +1,9 @@
 package org.lockspring.upgrade;
 
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +28,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.task.SimpleAsyncTaskExecutor;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
@@ -58,15 +63,26 @@ class LedgerProgram {
 		this.context = context;
 	}
 
-	public static void main(String[] arguments) {
+	/**
+	 * Run one instance after the other. A line of the input has its arguments, separated
+	 * by tabs, and the next line closes it.
+	 */
+	public static void main(String[] unused) throws IOException {
 		System.setProperty("spring.autoconfigure.exclude",
 				ImportCandidates.load(AutoConfiguration.class, null)
 					.getCandidates()
 					.stream()
 					.filter((name) -> !name.matches(NEEDED))
 					.collect(Collectors.joining(",")));
-		ApplicationContext context = SpringApplication.run(LedgerProgram.class, arguments);
-		System.out.println("PORT " + context.getEnvironment().getProperty("local.server.port") + " READY");
+		BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+		for (String line = input.readLine(); line != null; line = input.readLine()) {
+			try (ConfigurableApplicationContext context = SpringApplication.run(LedgerProgram.class,
+					line.split("\t", -1))) {
+				System.out.println("PORT " + context.getEnvironment().getProperty("local.server.port") + " READY");
+				input.readLine();
+			}
+			System.out.println("LEDGER CLOSED");
+		}
 	}
 
 	@Bean

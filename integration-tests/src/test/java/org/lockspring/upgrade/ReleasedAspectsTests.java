@@ -59,7 +59,7 @@ class ReleasedAspectsTests {
 	private static TestJvm start(Path classes, Path library) {
 		String database = PostgresServer.freshDatabase().getDatabaseName();
 		String url = "jdbc:postgresql://127.0.0.1:%d/%s".formatted(PostgresServer.port(), database);
-		return TestJvm.start(Release.classPath(classes, library), AspectProgram.class,
+		return TestJvm.startUnverified(Release.classPath(classes, library), AspectProgram.class,
 				Stream.concat(Stream.of(url), PROGRAMS.stream()).toList());
 	}
 

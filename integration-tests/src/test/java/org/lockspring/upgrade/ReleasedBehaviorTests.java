@@ -98,7 +98,7 @@ class ReleasedBehaviorTests {
 	}
 
 	private TestJvm start(Path classes, Path library, String results, RedisServer redis) {
-		return TestJvm.start(Release.classPath(classes, library), SmallRun.class,
+		return TestJvm.startUnverified(Release.classPath(classes, library), SmallRun.class,
 				List.of(this.folder.resolve("programs").toString(), this.folder.resolve(results).toString(),
 						String.valueOf(redis.port())));
 	}

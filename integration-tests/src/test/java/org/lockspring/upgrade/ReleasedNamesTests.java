@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
@@ -38,6 +39,11 @@ class ReleasedNamesTests {
 
 	private static final Predicate<JsonNode> REMOVED = (
 			property) -> property.at("/deprecation/level").asString("").equals("error");
+
+	@AfterAll
+	static void endJvms() {
+		Ledger.endJvms();
+	}
 
 	@Test
 	void propertiesKeepTheirNamesAndDefaultsUnlessMarkedAsRemoved() throws IOException {

@@ -30,7 +30,7 @@ class ReleasedRoutersTests {
 	}
 
 	private static TestJvm start(Path classes, Path library) {
-		return TestJvm.start(Release.classPath(classes, library), RouterProgram.class, List.of());
+		return TestJvm.startUnverified(Release.classPath(classes, library), RouterProgram.class, List.of());
 	}
 
 	private static List<String> results(TestJvm jvm) {

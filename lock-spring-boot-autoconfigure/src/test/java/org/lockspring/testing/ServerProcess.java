@@ -1,5 +1,6 @@
 package org.lockspring.testing;
 
+import java.io.BufferedWriter;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -157,6 +158,17 @@ final class ServerProcess {
 			Pause.after(Duration.ofNanos(System.nanoTime() - start));
 		}
 		return false;
+	}
+
+	/** Write a line to its standard input. */
+	void send(String line) {
+		try {
+			BufferedWriter input = this.process.outputWriter(StandardCharsets.UTF_8);
+			input.append(line).append('\n').flush();
+		}
+		catch (IOException ex) {
+			throw new UncheckedIOException(ex);
+		}
 	}
 
 	long pid() {

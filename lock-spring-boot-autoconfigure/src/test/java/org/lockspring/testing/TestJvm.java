@@ -89,8 +89,8 @@ public final class TestJvm implements AutoCloseable {
 	}
 
 	/**
-	 * Start a program with another class path, unless its linkage or the order of that
-	 * path is under test.
+	 * Start a program with another class path, unless the order of that path is under
+	 * test. Only a full run verifies the bytecode.
 	 */
 	public static TestJvm startUnverified(String classPath, Class<?> program, List<String> arguments) {
 		return new TestJvm(List.of(), QUICK_START, ClassArchive.options(classPath), program, arguments);
@@ -150,6 +150,11 @@ public final class TestJvm implements AutoCloseable {
 	 */
 	public String output() {
 		return this.process.log();
+	}
+
+	/** Write a line to the program's standard input, in UTF-8. */
+	public void send(String line) {
+		this.process.send(line);
 	}
 
 	/** Stop all of its threads with SIGSTOP: connections stay open. */

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,9 +24,7 @@ import static org.awaitility.Awaitility.await;
  * An instance of the release or of the current library stalls in a transaction, and the
  * other one takes its lock. Each must read the marks and witnesses of the other.
  */
-@Tag("slow")
-@Tag("releases")
-class RollingTakeoverTests {
+abstract class RollingTakeoverContract {
 
 	@Test
 	@UsesServer("postgresql")

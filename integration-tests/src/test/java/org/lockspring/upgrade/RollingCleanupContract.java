@@ -8,7 +8,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.testing.UsesServer;
 
@@ -17,9 +16,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Instances of the release and of the current library take turns at the cleanup. */
-@Tag("slow")
-@Tag("releases")
-class RollingCleanupTests {
+abstract class RollingCleanupContract {
 
 	@Test
 	@UsesServer("postgresql")

@@ -10,7 +10,6 @@ import java.util.stream.IntStream;
 
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.Version;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.testing.EtcdServer;
@@ -32,10 +31,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
  * One application in two JVMs, on the release and on the current library, with the tables
  * and rows of the release. The instances agree about locks, tokens, runs and submissions.
  */
-@Tag("slow")
-@Tag("releases")
-@UsesServer("postgresql")
-class RollingUpgradeTests {
+abstract class RollingUpgradeContract {
 
 	private static final String ONE_DATABASE = "Only a full run has each backend on both databases";
 
