@@ -113,7 +113,7 @@ class MongoLockBackendTests {
 		assertThat(Entries.granted(forgetful, attempt("raised", Duration.ofMillis(10))).fencingToken().value())
 			.isEqualTo(1L << 62);
 		Entries.granted(forgetful, attempt(NAME, Duration.ofSeconds(2)));
-		await().until(() -> documents(this.database).countDocuments(Filters.eq(NAME)) == 0);
+		MongoServer.expireUntil(() -> documents(this.database).countDocuments(Filters.eq(NAME)) == 0);
 		assertThat(documents(this.database).distinct("_id", String.class)).containsExactlyInAnyOrder("held", "raised");
 	}
 

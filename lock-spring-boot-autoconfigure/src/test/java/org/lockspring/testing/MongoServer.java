@@ -15,6 +15,7 @@ import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+import org.springframework.util.Assert;
 
 /**
  * A real {@code mongod} as a process on a free port of the loopback interface. Killed
@@ -68,12 +69,15 @@ public final class MongoServer implements AutoCloseable {
 	}
 
 	/**
-	 * Return this JVM's replica set, which has one member. Never close it.
+	 * Return this JVM's replica set, which has one member. Never close it. Its documents
+	 * expire only during {@link #expireUntil}.
 	 * @return a primary that accepts writes
 	 */
 	public static synchronized MongoServer shared() {
 		if (shared == null) {
 			shared = startReplicaSet(1, List.of()).get(0);
+			// It would visit the database of every finished test, once a second
+			shared.setTtlMonitor(false);
 		}
 		return shared;
 	}
@@ -164,6 +168,21 @@ public final class MongoServer implements AutoCloseable {
 		if (!this.process.await(Duration.ofMinutes(1), condition)) {
 			throw new IllegalStateException("MongoDB does not start: " + this.process.log());
 		}
+	}
+
+	/** Let the TTL indexes of the shared server work until a condition holds. */
+	public static void expireUntil(BooleanSupplier condition) {
+		shared().setTtlMonitor(true);
+		try {
+			Assert.state(shared().process.await(Duration.ofMinutes(1), condition), "The documents do not expire");
+		}
+		finally {
+			shared().setTtlMonitor(false);
+		}
+	}
+
+	private void setTtlMonitor(boolean enabled) {
+		admin(new Document("setParameter", 1).append("ttlMonitorEnabled", enabled));
 	}
 
 	/** Run a command in the database {@code admin}. */

@@ -31,7 +31,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 @Tag("slow")
 @UsesServer("mongodb")
@@ -144,7 +143,7 @@ class MongoFencingGuardTests extends GuardedResourceContract {
 		claim("shared:{k}", OLDER);
 		forgetful.claim("shared:{k}", NEWER);
 		forgetful.claim(NAME, OLDER);
-		await().until(() -> this.fences.countDocuments(Filters.eq(NAME)) == 0);
+		MongoServer.expireUntil(() -> this.fences.countDocuments(Filters.eq(NAME)) == 0);
 		assertThat(this.fences.distinct("_id", String.class)).containsExactlyInAnyOrder("other:{k}", "shared:{k}");
 	}
 
