@@ -36,15 +36,14 @@ import static org.assertj.core.api.Assertions.fail;
 class LockSimulationTests {
 
 	/** Enough to find every planted defect. */
-	private static final long RUNS = Repetitions.isFull() ? 5000 : 2000;
+	private static final int ALL_RUNS = 5000;
 
-	private static final long RUNS_WITH_READERS = Repetitions.isFull() ? 1000 : 400;
+	private static final int ALL_RUNS_WITH_READERS = 1000;
 
-	/**
-	 * The runs that have found the rarest defects. Trying them first only saves time: if
-	 * the simulation changes, take the new ones from the output.
-	 */
-	private static final long[] REVEALING_RUNS = { 1716, 1691, 1440, 890, 453, 277, 228, 137, 108, 106, 78, 62 };
+	/** {@link #findsDefect} adds the runs that reveal the planted defects. */
+	private static final long RUNS = Repetitions.count(400, ALL_RUNS);
+
+	private static final long RUNS_WITH_READERS = Repetitions.count(80, ALL_RUNS_WITH_READERS);
 
 	private static final long OFFSET = Repetitions.seed(0) * RUNS;
 
@@ -80,7 +79,8 @@ class LockSimulationTests {
 
 	@Test
 	void seedDeterminesTheRun() {
-		for (long seed = -20; seed <= 20; seed++) {
+		int last = Repetitions.count(3, 20);
+		for (long seed = -last; seed <= last; seed++) {
 			assertThat(LockSimulation.history(seed)).isEqualTo(LockSimulation.history(seed)).contains("Enter(call1");
 		}
 	}
@@ -106,9 +106,9 @@ class LockSimulationTests {
 	void findsDefect(PlantedDefect defect) throws Exception {
 		LongFunction<Optional<String>> simulation = new DefectiveClasses(defect).simulation();
 		LongStream seeds = defect.name().contains("READER")
-				? LongStream.rangeClosed(1, RUNS_WITH_READERS).map((run) -> -run) : LongStream.concat(
-						LongStream.of(REVEALING_RUNS).filter((run) -> run <= RUNS), LongStream.rangeClosed(1, RUNS));
-		for (long seed : seeds.toArray()) {
+				? LongStream.rangeClosed(1, ALL_RUNS_WITH_READERS).map((run) -> -run)
+				: LongStream.rangeClosed(1, ALL_RUNS);
+		for (long seed : LongStream.concat(LongStream.of(defect.seed()), seeds).toArray()) {
 			Optional<String> violation = simulation.apply(seed);
 			if (violation.isPresent()) {
 				assertThat(LockSimulation.run(seed)).as("the same run without the defect").isEmpty();
