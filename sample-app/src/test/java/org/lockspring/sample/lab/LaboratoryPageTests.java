@@ -148,6 +148,43 @@ class LaboratoryPageTests {
 		// A transaction that holds a lock keeps the token in the row that it locks
 		String tokens = experiment.id().equals("transaction") ? "lock_entry" : "lock_fence";
 		checkWithDatabase(events, tokens, browser.texts(article + ".verdict dd"));
+		if (experiment.id().equals("pause-efficiency")) {
+			checkThatMoneyIsLost(events, verdict);
+		}
+		if (experiment.id().equals("pause-correctness")) {
+			checkThatNoMoneyIsLost(events, verdict);
+		}
+	}
+
+	private static void checkThatMoneyIsLost(List<JsonNode> events, JsonNode verdict) {
+		assertThat(kinds(events, "worker-1")).containsSubsequence("acquired", "read", "paused", "resumed", "lost");
+		assertThat(kinds(events, "worker-2")).containsSubsequence("waiting", "acquired", "read", "released");
+		assertThat(kinds(events, "resource")).containsExactly("write-accepted", "write-accepted");
+		assertThat(facts(verdict)).contains("Money expected: 200", "Money found: 150");
+	}
+
+	private static void checkThatNoMoneyIsLost(List<JsonNode> events, JsonNode verdict) {
+		assertThat(kinds(events, "store")).containsExactly("expired");
+		assertThat(kinds(events, "resource")).containsExactly("write-accepted", "write-refused", "write-accepted");
+		assertThat(events.stream().filter((event) -> event.get("kind").asString().equals("acquired")))
+			.extracting((event) -> event.get("token").asLong())
+			.hasSize(3)
+			.isSorted()
+			.doesNotHaveDuplicates();
+		assertThat(facts(verdict)).contains("Money expected: 200", "Money found: 200");
+	}
+
+	private static List<String> kinds(List<JsonNode> events, String lane) {
+		return events.stream()
+			.filter((event) -> lane.equals(event.path("lane").asString("")))
+			.map((event) -> event.get("kind").asString())
+			.toList();
+	}
+
+	private static Stream<String> facts(JsonNode verdict) {
+		return verdict.get("facts")
+			.valueStream()
+			.map((fact) -> fact.get("name").asString() + ": " + fact.get("value").asString());
 	}
 
 	/**
