@@ -66,7 +66,7 @@ class EtcdContainerTests {
 	}
 
 	private static String image() {
-		return System.getenv().getOrDefault("LOCK_TEST_ETCD_IMAGE", "quay.io/coreos/etcd:v3.5.21");
+		return System.getenv().getOrDefault("TEST_ETCD_IMAGE", "quay.io/coreos/etcd:v3.5.21");
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -62,7 +62,7 @@ class PostgresContainerTests {
 	}
 
 	private static String image() {
-		return System.getenv().getOrDefault("LOCK_TEST_POSTGRES_IMAGE", "postgres:16");
+		return System.getenv().getOrDefault("TEST_POSTGRES_IMAGE", "postgres:16");
 	}
 
 	/**

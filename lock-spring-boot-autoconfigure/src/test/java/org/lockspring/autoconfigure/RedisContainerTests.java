@@ -83,7 +83,7 @@ class RedisContainerTests {
 	}
 
 	private static String image() {
-		return System.getenv().getOrDefault("LOCK_TEST_REDIS_IMAGE", "redis:7");
+		return System.getenv().getOrDefault("TEST_REDIS_IMAGE", "redis:7");
 	}
 
 	@Configuration(proxyBeanMethods = false)

@@ -57,7 +57,7 @@ class ZooKeeperContainerTests {
 	}
 
 	private static String image() {
-		return System.getenv().getOrDefault("LOCK_TEST_ZOOKEEPER_IMAGE", "zookeeper:3.9");
+		return System.getenv().getOrDefault("TEST_ZOOKEEPER_IMAGE", "zookeeper:3.9");
 	}
 
 	@Configuration(proxyBeanMethods = false)
