@@ -3,6 +3,8 @@
 
 # Without the last option, Maven would compile everything again for each command
 readonly MAVEN=(mvn -B --fail-at-end -Dmaven.compiler.useIncrementalCompilation=false)
+# Maven for a step that has called "compile"
+readonly COMPILED=("${MAVEN[@]}" -Dkotlin.compiled)
 # The lines with which Maven, the fault campaign, the benchmarks and the scripts report a failure
 readonly FAILURE='^\[ERROR\]|FAILED|VIOLATION|NOT CAUGHT|^Faults: |^([a-z0-9]+\.)+[A-Za-z]+(Exception|Error)\b|^Caused by'
 

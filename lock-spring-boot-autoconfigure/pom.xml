@@ -389,6 +389,33 @@
 
 	<profiles>
 		<profile>
+			<!-- Unlike Java, Kotlin is compiled again by each build. CI's later steps have its classes already -->
+			<id>kotlin-compiled</id>
+			<activation>
+				<property>
+					<name>kotlin.compiled</name>
+				</property>
+			</activation>
+			<build>
+				<plugins>
+					<plugin>
+						<groupId>org.jetbrains.kotlin</groupId>
+						<artifactId>kotlin-maven-plugin</artifactId>
+						<executions>
+							<execution>
+								<id>compile</id>
+								<phase>none</phase>
+							</execution>
+							<execution>
+								<id>test-compile</id>
+								<phase>none</phase>
+							</execution>
+						</executions>
+					</plugin>
+				</plugins>
+			</build>
+		</profile>
+		<profile>
 			<!-- Outside a profile, Maven would download these even for a build that skips the tests -->
 			<id>tests</id>
 			<activation>
