@@ -199,7 +199,7 @@ public abstract class LockBackendContract extends SharedLockContract {
 	@Test
 	void tokensRiseWithEveryAcquisition() {
 		FencingToken last = null;
-		for (int i = 0; i < 200; i++) {
+		for (int i = 0; i < 8 * rounds(); i++) {
 			LockEntry lease = acquire(attempt(LockMode.CORRECTNESS, LONG));
 			last = requireNewer(lease, last);
 			assertThat(release(lease)).isEqualTo(Ownership.HELD);

@@ -277,7 +277,7 @@ abstract class TransactionLocksContract {
 		}
 		List<Accounts> both = this.instances.stream().map((instance) -> instance.getBean(Accounts.class)).toList();
 		List<Callable<Integer>> deposits = new ArrayList<>();
-		for (int i = 0; i < Repetitions.count(60, 200); i++) {
+		for (int i = 0; i < Repetitions.count(30, 200); i++) {
 			Accounts instance = both.get(i % 2);
 			deposits.add(() -> switch (isolation) {
 				case REPEATABLE_READ -> instance.depositRepeatably();

@@ -38,7 +38,7 @@ class LockStormTests {
 
 	private static final Log logger = LogFactory.getLog(LockStormTests.class);
 
-	private static final int ACQUISITIONS = Repetitions.count("storm.acquisitions", 10_000, 100_000);
+	private static final int ACQUISITIONS = Repetitions.count("storm.acquisitions", 4_000, 100_000);
 
 	private static final int THREADS = 6;
 

@@ -57,7 +57,7 @@ class ManyKeysTests {
 	private static void run(String backend, int keys, int port, boolean together) {
 		try (TestJvm program = TestJvm.start(null,
 				List.of(together ? "-Xmx" + Repetitions.count(96, 256) + "m" : "-Xmx64m", "-XX:+ExitOnOutOfMemoryError",
-						"-XX:TieredStopAtLevel=4"),
+						"-XX:+UseSerialGC"),
 				ManyKeysTests.class,
 				List.of(backend, String.valueOf(keys), String.valueOf(port), String.valueOf(together)))) {
 			program.await(Duration.ofSeconds(220), () -> program.output().contains("NOTHING IS LEFT"));

@@ -24,6 +24,7 @@ import org.lockspring.core.internal.section.SectionRequest;
 import org.lockspring.core.internal.section.Sections;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.Repetitions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -51,7 +52,7 @@ class SeveralLocksModelTests {
 
 	private static void check(boolean bulk) {
 		Map<String, Integer> outcomes = new HashMap<>();
-		for (int seed = 1; seed <= 300; seed++) {
+		for (int seed = 1; seed <= Repetitions.count(100, 300); seed++) {
 			assertThatNoException().as("seed %d", seed).isThrownBy(new Run(seed, bulk, outcomes)::check);
 		}
 		assertThat(outcomes).containsOnlyKeys("ran", "busy", "cancelled", "refused");

@@ -22,11 +22,6 @@ class EtcdClusterContractTests extends EtcdContract {
 	}
 
 	/** Each costs the agreement of three servers. */
-	@Override
-	protected int rounds() {
-		return 10;
-	}
-
 	@AfterAll
 	static void close() {
 		disconnect();

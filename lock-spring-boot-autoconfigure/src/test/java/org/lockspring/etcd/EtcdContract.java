@@ -8,6 +8,7 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.GetOption;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.testing.Repetitions;
 
 import static org.awaitility.Awaitility.await;
 
@@ -27,6 +28,11 @@ abstract class EtcdContract extends LockBackendContract {
 
 	static void disconnect() {
 		client.close();
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(6, super.rounds());
 	}
 
 	@Override

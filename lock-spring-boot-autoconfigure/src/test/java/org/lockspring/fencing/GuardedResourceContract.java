@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.lockspring.LockUnavailableException;
+import org.lockspring.testing.Repetitions;
 import org.springframework.dao.ConcurrencyFailureException;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -51,7 +52,8 @@ public abstract class GuardedResourceContract {
 		try {
 			Resource resource = create();
 			int increments = 0;
-			for (int round = 0; round < 25; round++) {
+			int rounds = Repetitions.count(8, 25);
+			for (int round = 0; round < rounds; round++) {
 				List<Callable<Integer>> holders = new ArrayList<>();
 				for (int i = 1; i <= 4; i++) {
 					Holder holder = new Holder(resource, token(4 * round + i));
@@ -65,7 +67,7 @@ public abstract class GuardedResourceContract {
 				}
 			}
 			assertThat(resource.number()).isEqualTo(increments);
-			assertThat(increments).isGreaterThanOrEqualTo(25);
+			assertThat(increments).isGreaterThanOrEqualTo(rounds);
 		}
 		finally {
 			threads.shutdownNow();

@@ -43,6 +43,7 @@ import org.lockspring.sql.LockTables;
 import org.lockspring.sql.SqlKey;
 import org.lockspring.testing.Entries;
 import org.lockspring.testing.LongTtl;
+import org.lockspring.testing.Repetitions;
 
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -167,7 +168,7 @@ abstract class BlockedRowContract {
 		LockTemplate locks = open(new LockTemplate(new LockBackends(backend, backend),
 				new LockSettings("app", Duration.ofSeconds(3), Duration.ZERO), List.of(), renewals, (loss) -> {
 				}));
-		List<LockLease> leases = IntStream.range(0, 200)
+		List<LockLease> leases = IntStream.range(0, Repetitions.count(60, 200))
 			.mapToObj((i) -> open(locks.acquire(LockRequest.of("k" + i))))
 			.toList();
 		for (LockLease lease : leases.subList(0, blocked)) {
@@ -177,7 +178,7 @@ abstract class BlockedRowContract {
 		// Further renewals compete with the releases of the lost leases
 		int renewed = locks.locks().stream().mapToInt((lock) -> lock.renewals()).max().orElse(0);
 		await().until(() -> locks.locks().stream().allMatch((lock) -> lock.renewals() > renewed + 1));
-		assertThat(leases.stream().filter(LockLease::isValid).count()).isEqualTo(200 - blocked);
+		assertThat(leases.stream().filter(LockLease::isValid).count()).isEqualTo(leases.size() - blocked);
 	}
 
 	@Test

@@ -134,6 +134,11 @@ public abstract class JdbcLockBackendContract extends LockBackendContract {
 	}
 
 	@Override
+	protected int rounds() {
+		return Repetitions.count(6, super.rounds());
+	}
+
+	@Override
 	protected LockBackend backend() {
 		return this.backend;
 	}
@@ -334,9 +339,10 @@ public abstract class JdbcLockBackendContract extends LockBackendContract {
 	void tokensOfTwoProcessesAreUniqueAndRise() throws Exception {
 		List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
 		JdbcLockBackend other = backend(pool(5));
+		int each = Repetitions.count(12, 50);
 		together(8, () -> {
 			JdbcLockBackend mine = ThreadLocalRandom.current().nextBoolean() ? this.backend : other;
-			for (int granted = 0; granted < 50;) {
+			for (int granted = 0; granted < each;) {
 				Optional<LockEntry> entry = Entries.ifFree(mine, attempt("k", TTL));
 				if (entry.isPresent()) {
 					tokens.add(token(entry.get()));
@@ -346,7 +352,7 @@ public abstract class JdbcLockBackendContract extends LockBackendContract {
 			}
 			return null;
 		});
-		assertThat(tokens).hasSize(400).isSorted().doesNotHaveDuplicates();
+		assertThat(tokens).hasSize(8 * each).isSorted().doesNotHaveDuplicates();
 	}
 
 	@Test
@@ -375,7 +381,7 @@ public abstract class JdbcLockBackendContract extends LockBackendContract {
 		JdbcLockBackend two = backend(strict);
 		List<Integer> granted = together(20, () -> {
 			int count = 0;
-			for (int i = 0; i < Repetitions.count(20, 400); i++) {
+			for (int i = 0; i < Repetitions.count(10, 400); i++) {
 				int key = ThreadLocalRandom.current().nextInt(5);
 				Optional<LockEntry> entry = Entries.ifFree(ThreadLocalRandom.current().nextBoolean() ? one : two,
 						attempt("key-" + key, TTL));

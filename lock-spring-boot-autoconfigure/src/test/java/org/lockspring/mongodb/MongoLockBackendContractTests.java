@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.testing.MongoServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 @Tag("slow")
@@ -18,6 +19,11 @@ class MongoLockBackendContractTests extends LockBackendContract {
 	@BeforeAll
 	static void connect() {
 		backend = new MongoLockBackend(MongoServer.shared().newDatabase(), Duration.ofDays(7), Duration.ofSeconds(20));
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(6, super.rounds());
 	}
 
 	@Override

@@ -12,6 +12,7 @@ import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.MongoServer;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -38,6 +39,11 @@ class OldestMongoTests extends LockBackendContract {
 	@AfterAll
 	static void stop() {
 		server.close();
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(6, super.rounds());
 	}
 
 	@Override

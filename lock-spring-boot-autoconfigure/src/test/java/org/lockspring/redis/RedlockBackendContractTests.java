@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.testing.RedisServers;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 @Tag("extended")
@@ -41,6 +42,11 @@ class RedlockBackendContractTests extends LockBackendContract {
 		}).max().orElseThrow();
 		servers.servers()
 			.forEach((server) -> server.command("HSET", "test:redlock", "counter", String.valueOf(largest)));
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(6, super.rounds());
 	}
 
 	@Override

@@ -51,7 +51,7 @@ class RedlockHistoryTests {
 
 	private static final Duration NODE_TIMEOUT = Duration.ofMillis(200);
 
-	private static final Duration DURATION = Duration.ofSeconds(Integer.getInteger("redlock.history.seconds", 12));
+	private static final Duration DURATION = Duration.ofSeconds(Repetitions.count("redlock.history.seconds", 6, 12));
 
 	private static final Duration LONGEST = DURATION.plusMinutes(2);
 

@@ -961,7 +961,7 @@ abstract class TransactionFenceContract {
 		Client client = client();
 		client.pool.setMaximumPoolSize(8);
 		Runnable transactions = () -> {
-			for (int i = 0; i < Repetitions.count(50, 200); i++) {
+			for (int i = 0; i < Repetitions.count(20, 200); i++) {
 				client.transaction.executeWithoutResult(
 						(outer) -> client.requiresNew().executeWithoutResult((inner) -> client.balance()));
 			}

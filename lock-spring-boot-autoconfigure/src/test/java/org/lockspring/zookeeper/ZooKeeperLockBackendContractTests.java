@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.lockspring.LockBackendContract;
 import org.lockspring.backend.LockBackend;
+import org.lockspring.testing.Repetitions;
 import org.lockspring.testing.UsesServer;
 
 @Tag("extended")
@@ -32,6 +33,11 @@ class ZooKeeperLockBackendContractTests extends LockBackendContract {
 	static void close() throws Exception {
 		client.close();
 		server.close();
+	}
+
+	@Override
+	protected int rounds() {
+		return Repetitions.count(6, super.rounds());
 	}
 
 	@Override

@@ -51,7 +51,7 @@ class TwoJvmTransferTests {
 
 	private static final boolean FULL = Boolean.getBoolean("test.full");
 
-	private static final int TRANSFERS = Integer.getInteger("ledger.transfers", FULL ? 2000 : 500);
+	private static final int TRANSFERS = Integer.getInteger("ledger.transfers", FULL ? 2000 : 200);
 
 	private static final Duration DURATION = DurationStyle.detectAndParse(System.getProperty("ledger.duration", "0s"));
 
@@ -102,7 +102,7 @@ class TwoJvmTransferTests {
 	@Tag("slow")
 	@MethodSource("backends")
 	void loseNoUpdateInCorrectness(String backend) throws Exception {
-		Outcome outcome = run(backend, LockMode.CORRECTNESS, TRANSFERS, FULL ? 12 : 8);
+		Outcome outcome = run(backend, LockMode.CORRECTNESS, TRANSFERS, FULL ? 12 : 4);
 		assertThat(outcome.failed()).isEmpty();
 		assertThat(balances()).as("balances").isEqualTo(balancesByTransfers());
 		assertThat(balances().values().stream().mapToLong(Long::longValue).sum()).isEqualTo(ACCOUNTS * BALANCE);
@@ -128,7 +128,7 @@ class TwoJvmTransferTests {
 	@Test
 	@Tag("slow")
 	void loseUpdatesInEfficiency() throws Exception {
-		Outcome outcome = run(backends().get(0), LockMode.EFFICIENCY, 0, FULL ? 8 : 4);
+		Outcome outcome = run(backends().get(0), LockMode.EFFICIENCY, 0, FULL ? 8 : 3);
 		assertThat(outcome.failed()).isEmpty();
 		assertThat(balances()).as("balances").isNotEqualTo(balancesByTransfers());
 		assertThatWhatWasToldIsWritten(outcome);

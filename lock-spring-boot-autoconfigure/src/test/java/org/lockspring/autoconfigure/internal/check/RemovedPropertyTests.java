@@ -33,9 +33,9 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.SimpleCommandLinePropertySource;
-import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.mock.env.MockEnvironment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -191,7 +191,7 @@ class RemovedPropertyTests {
 	}
 
 	private static void check(PropertySource<?> source) {
-		StandardEnvironment environment = new StandardEnvironment();
+		MockEnvironment environment = new MockEnvironment();
 		environment.getPropertySources().addFirst(source);
 		new RemovedPropertyCheck(environment).postProcessBeanFactory(new DefaultListableBeanFactory());
 	}

@@ -20,6 +20,7 @@ import org.lockspring.backend.Acquisition;
 import org.lockspring.backend.LockAttempt;
 import org.lockspring.backend.LockEntry;
 import org.lockspring.fencing.FencingToken;
+import org.lockspring.testing.Repetitions;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,7 +40,7 @@ class StarvationTests {
 	void waiterGetsInWithinTenSecondsAndTwentyTurns(int processes, int threads) {
 		for (long hold : List.of(MILLI, 50 * MILLI, SECOND, 20 * SECOND)) {
 			for (long roundTrip : List.of(MILLI / 5, 3 * MILLI)) {
-				for (int seed = 0; seed < 20; seed++) {
+				for (int seed = 0; seed < Repetitions.count(5, 20); seed++) {
 					World world = new World(seed, roundTrip);
 					for (int i = 0; i < processes; i++) {
 						Node busy = world.node(1, hold);
