@@ -13,7 +13,7 @@ final class Workload {
 	/**
 	 * The nested requests of each setup. Three quarters as many other ones precede them.
 	 */
-	private static final int REQUESTS = Repetitions.count("bank.requests", 100, 500);
+	private static final int REQUESTS = Repetitions.count("bank.requests", 160, 500);
 
 	private static final long SEED = Repetitions.seed("bank.seed", 1);
 
