@@ -304,6 +304,8 @@
 							would shrink to 48 MB, and the JVM would compile the same methods again and again -->
 						<argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -XX:MetaspaceSize=512m ${test.jvm-options}</argLine>
 						<systemPropertyVariables>
+							<!-- PostgreSQL would visit the database of every finished test, once a minute -->
+							<test.autovacuum>off</test.autovacuum>
 							<junit.jupiter.execution.timeout.default>${test.timeout-seconds}</junit.jupiter.execution.timeout.default>
 							<junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
 							<junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>

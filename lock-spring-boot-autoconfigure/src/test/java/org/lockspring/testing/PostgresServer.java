@@ -120,8 +120,8 @@ public final class PostgresServer {
 				.setDataDirectory(data)
 				.setServerConfig("fsync", "off")
 				.setServerConfig("synchronous_commit", "on")
-				// It would visit the database of every finished test, once a minute
-				.setServerConfig("autovacuum", "off")
+				// The benchmarks and the fault campaign keep the default
+				.setServerConfig("autovacuum", System.getProperty("test.autovacuum", "on"))
 				.setServerConfig("max_connections", "200")
 				.setRegisterShutdownHook(false)
 				.start();
