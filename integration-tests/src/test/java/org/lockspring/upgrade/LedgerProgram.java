@@ -64,8 +64,8 @@ class LedgerProgram {
 	}
 
 	/**
-	 * Run one instance after the other. A line of the input has its arguments, separated
-	 * by tabs, and the next line closes it.
+	 * Run one instance after the other. A line of the input has an instance's arguments,
+	 * separated by tabs, and the next line closes that instance.
 	 */
 	public static void main(String[] unused) throws IOException {
 		System.setProperty("spring.autoconfigure.exclude",

@@ -152,8 +152,8 @@ enum PlantedDefect {
 
 	/**
 	 * Describe a defect.
-	 * @param seed a run that reveals it. Trying that one first only saves time: if the
-	 * simulation changes, take the new seed from the test's output
+	 * @param seed a run that reveals the defect. Trying that run first only saves time:
+	 * if the simulation changes, take the new seed from the test's output
 	 * @param types the simple names of the changed types, separated by commas
 	 * @param changes snippets of the source code, each followed by its replacement
 	 */

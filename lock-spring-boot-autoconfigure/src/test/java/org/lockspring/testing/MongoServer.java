@@ -76,7 +76,7 @@ public final class MongoServer implements AutoCloseable {
 	public static synchronized MongoServer shared() {
 		if (shared == null) {
 			shared = startReplicaSet(1, List.of()).get(0);
-			// It would visit the database of every finished test, once a second
+			// The monitor would visit the database of every finished test, once a second
 			shared.setTtlMonitor(false);
 		}
 		return shared;

@@ -160,7 +160,7 @@ final class ServerProcess {
 		return false;
 	}
 
-	/** Write a line to its standard input. */
+	/** Write a line to the process's standard input. */
 	void send(String line) {
 		try {
 			BufferedWriter input = this.process.outputWriter(StandardCharsets.UTF_8);

@@ -21,7 +21,9 @@ import tools.jackson.databind.json.JsonMapper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-/** {@link LaboratoryPageTests} checks the results of the experiments. */
+/**
+ * The laboratory cleans up its processes. {@link LaboratoryPageTests} checks its results.
+ */
 @DisabledOnOs(OS.WINDOWS)
 @Tag("slow")
 class LaboratoryTests {
