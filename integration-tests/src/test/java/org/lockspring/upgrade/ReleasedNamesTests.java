@@ -8,7 +8,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import org.junit.jupiter.api.AfterAll;
@@ -37,29 +36,25 @@ class ReleasedNamesTests {
 	private static final Map<String, String> CHANGED_DEFAULTS = Map.of("lock.fencing.jdbc.terminate-stale-transactions",
 			"");
 
-	private static final Predicate<JsonNode> REMOVED = (
-			property) -> property.at("/deprecation/level").asString("").equals("error");
-
 	@AfterAll
 	static void endJvms() {
 		Ledger.endJvms();
 	}
 
 	@Test
-	void propertiesKeepTheirNamesAndDefaultsUnlessMarkedAsRemoved() throws IOException {
-		Map<String, String> released = defaults(Release.jar(), REMOVED.negate());
-		released.keySet().removeAll(defaults(Release.CURRENT, REMOVED).keySet());
+	void propertiesKeepTheirNamesAndDefaults() throws IOException {
+		Map<String, String> released = defaults(Release.jar());
 		assertThat(released).containsEntry("lock.ttl", "30s");
 		released.putAll(CHANGED_DEFAULTS);
-		assertThat(defaults(Release.CURRENT, REMOVED.negate())).containsAllEntriesOf(released);
+		assertThat(defaults(Release.CURRENT)).containsAllEntriesOf(released);
 	}
 
-	private static Map<String, String> defaults(Path library, Predicate<JsonNode> filter) throws IOException {
+	private static Map<String, String> defaults(Path library) throws IOException {
 		return JsonMapper.shared()
 			.readTree(Release.read(library, "META-INF/spring-configuration-metadata.json"))
 			.get("properties")
 			.valueStream()
-			.filter(filter)
+			.filter((property) -> !property.has("deprecation"))
 			.collect(Collectors.toMap((property) -> property.get("name").asString(),
 					(property) -> property.path("defaultValue").asString(""), (first, second) -> first, TreeMap::new));
 	}

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 import org.lockspring.LockMode;
 import org.lockspring.backend.Assumption;
 import org.lockspring.backend.Assumption.Finding;
-import org.lockspring.internal.report.Reporter;
 import org.lockspring.testing.RedisCluster;
 import org.lockspring.testing.RedisSentinel;
 import org.lockspring.testing.RedisServer;
@@ -41,8 +40,7 @@ class RedisAssumptionsTests {
 	@BeforeEach
 	void connect() {
 		this.connections = Connections.lettuce(this.server);
-		this.assumptions = new RedisAssumptions(this.connections, new KeylessCommands(this.connections),
-				new Reporter());
+		this.assumptions = new RedisAssumptions(this.connections, new KeylessCommands(this.connections));
 	}
 
 	@AfterEach
@@ -128,7 +126,7 @@ class RedisAssumptionsTests {
 			nodes.afterPropertiesSet();
 			nodes.start();
 			try {
-				RedisAssumptions all = new RedisAssumptions(nodes, new KeylessCommands(nodes), new Reporter());
+				RedisAssumptions all = new RedisAssumptions(nodes, new KeylessCommands(nodes));
 				assertThat(all.check(LockMode.CORRECTNESS)).extracting(Assumption::finding)
 					.containsExactly(Finding.UNCHECKED, Finding.HOLDS, Finding.HOLDS, Finding.UNCHECKED,
 							Finding.UNCHECKED);
@@ -152,7 +150,7 @@ class RedisAssumptionsTests {
 					new RedisSentinelConfiguration(RedisSentinel.MASTER_NAME, Set.of(sentinel.sentinel().toString())));
 			client.afterPropertiesSet();
 			client.start();
-			this.assumptions = new RedisAssumptions(client, new KeylessCommands(client), new Reporter());
+			this.assumptions = new RedisAssumptions(client, new KeylessCommands(client));
 			try {
 				await().until(() -> find(LockMode.EFFICIENCY, "Sentinel").evidence().startsWith("2 "));
 				assertThat(find(LockMode.EFFICIENCY, "Sentinel").finding()).isEqualTo(Finding.VIOLATED);
@@ -173,7 +171,7 @@ class RedisAssumptionsTests {
 		this.server.command("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-info", "-config", "-time");
 		LettuceConnectionFactory limited = Connections.lettuce(this.server, "app", "secret");
 		try {
-			RedisAssumptions unknown = new RedisAssumptions(limited, new KeylessCommands(limited), new Reporter());
+			RedisAssumptions unknown = new RedisAssumptions(limited, new KeylessCommands(limited));
 			for (LockMode mode : LockMode.values()) {
 				assertThat(unknown.check(mode))
 					.allSatisfy((assumption) -> assertThat(assumption.finding()).isEqualTo(Finding.UNCHECKED));

@@ -63,14 +63,9 @@ public final class Manual {
 			.collect(Collectors.joining());
 	}
 
-	/** Return the properties that an application can set. */
-	public static List<Map<String, Object>> properties() {
-		return metadata().stream().filter((property) -> !property.containsKey("deprecation")).toList();
-	}
-
 	/** Return the entries of Spring Boot's configuration metadata. */
 	@SuppressWarnings("unchecked")
-	public static List<Map<String, Object>> metadata() {
+	public static List<Map<String, Object>> properties() {
 		String metadata = read(LIBRARY.resolve("target/classes/META-INF/spring-configuration-metadata.json"));
 		return (List<Map<String, Object>>) JsonParserFactory.getJsonParser().parseMap(metadata).get("properties");
 	}

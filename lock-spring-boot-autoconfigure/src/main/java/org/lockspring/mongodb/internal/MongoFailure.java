@@ -7,7 +7,6 @@ import com.mongodb.MongoIncompatibleDriverException;
 import com.mongodb.MongoSecurityException;
 import com.mongodb.MongoServerException;
 import com.mongodb.MongoWriteConcernException;
-import org.lockspring.internal.report.OldestVersion;
 
 /** Whether a request to MongoDB can succeed later. */
 public enum MongoFailure {
@@ -23,7 +22,7 @@ public enum MongoFailure {
 
 	/** The advice that follows the server's own message. */
 	public static final String REFUSAL_REMEDY = "The server refuses this request, so a retry cannot help. Check that it is "
-			+ OldestVersion.MONGODB + " or later, and that the collection is no view and has no validator";
+			+ "MongoDB 5.0 or later, and that the collection is no view and has no validator";
 
 	private static final int UNAUTHORIZED = 13;
 

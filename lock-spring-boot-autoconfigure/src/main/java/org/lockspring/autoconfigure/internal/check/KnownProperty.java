@@ -27,7 +27,7 @@ record KnownProperty(ConfigurationPropertyName name, String type) {
 	private static final Pattern ENTRY_START = Pattern.compile("(?=\"name\":)");
 
 	/**
-	 * Read the metadata in the library's jar, without the removed properties.
+	 * Read the metadata in the library's jar.
 	 * @return no properties if it is missing, as in a native image
 	 */
 	static List<KnownProperty> all() {
@@ -55,7 +55,7 @@ record KnownProperty(ConfigurationPropertyName name, String type) {
 			return List.of();
 		}
 		return ENTRY_START.splitAsStream(metadata.substring(start, end))
-			.filter((entry) -> field(entry, "name").startsWith("lock.") && !entry.contains("\"deprecation\":"))
+			.filter((entry) -> field(entry, "name").startsWith("lock."))
 			.map((entry) -> new KnownProperty(ConfigurationPropertyName.adapt(field(entry, "name"), '.'),
 					field(entry, "type")))
 			.toList();
