@@ -20,6 +20,7 @@ import org.lockspring.fencing.FencingGuard;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.report.StartCheck;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
@@ -30,7 +31,6 @@ import reactor.core.scheduler.Schedulers;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -81,9 +81,9 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnLocksEnabled
 	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
-	SmartInitializingSingleton distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
+	StartCheck distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
 			ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
-		return () -> definitions.ifAvailable((locked) -> {
+		return (mistakes) -> definitions.ifAvailable((locked) -> {
 			List<String> methods = Stream
 				.concat(locked.requests(LockMode.CORRECTNESS).stream().map(LockRequest::caller),
 						locked.fencedMethods().stream())
@@ -91,10 +91,10 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 				.toList();
 			if (!methods.isEmpty()) {
 				reportUnfenced(beanFactory, methods, reporter);
-				beanFactory.getBeanProvider(R2dbcFencingGuard.class)
+				mistakes.ifNone(() -> beanFactory.getBeanProvider(R2dbcFencingGuard.class)
 					.stream()
 					.filter(R2dbcFencingGuard::supportsProbe)
-					.forEach((guard) -> reportIfUnusable(guard, methods));
+					.forEach((guard) -> reportIfUnusable(guard, methods)));
 			}
 		});
 	}

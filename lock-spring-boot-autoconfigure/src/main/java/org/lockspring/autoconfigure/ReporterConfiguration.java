@@ -5,10 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 import org.lockspring.autoconfigure.internal.OnMistake;
+import org.lockspring.autoconfigure.internal.check.StartChecks;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -22,7 +24,7 @@ import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.util.PatternMatchUtils;
 
-/** Configures the reporter. It depends on no bean, because post-processors receive it. */
+/** Configures the reporter, which needs no bean because post-processors receive it. */
 @Configuration(proxyBeanMethods = false)
 class ReporterConfiguration implements AopInfrastructureBean {
 
@@ -41,6 +43,12 @@ class ReporterConfiguration implements AopInfrastructureBean {
 				(risk, name) -> intended.getOrDefault(risk, List.of())
 					.stream()
 					.anyMatch((pattern) -> PatternMatchUtils.simpleMatch(pattern.strip(), name)));
+	}
+
+	/** Registered first, so that the checks precede the library's other last steps. */
+	@Bean
+	static StartChecks distributedLockStartChecks(ListableBeanFactory beanFactory) {
+		return new StartChecks(beanFactory);
 	}
 
 	/** For each list, the binder searches all names of all sources. */

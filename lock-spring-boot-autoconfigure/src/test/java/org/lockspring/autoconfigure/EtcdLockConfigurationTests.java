@@ -59,7 +59,8 @@ class EtcdLockConfigurationTests {
 	void besideRedisTheStartSaysWhatToSet() {
 		this.withRedis.withPropertyValues("lock.etcd.endpoints=http://127.0.0.1:1")
 			.run((context) -> assertThat(
-					new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure()).getDescription())
+					new InvalidLockDefinitionFailureAnalyzer(null, null).analyze(context.getStartupFailure())
+						.getDescription())
 				.contains("redis", "etcd"));
 		this.withRedis
 			.withPropertyValues("lock.etcd.endpoints=" + EtcdServer.shared().endpoint(), "lock.efficiency.backend=etcd",
@@ -80,7 +81,7 @@ class EtcdLockConfigurationTests {
 		this.contextRunner.withClassLoader(new FilteredClassLoader("io.etcd"))
 			.withPropertyValues("lock.correctness.backend=etcd", "lock.etcd.endpoints=http://127.0.0.1:1")
 			.run((context) -> {
-				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer()
+				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
 					.analyze(context.getStartupFailure());
 				assertThat(analysis.getAction()).contains("<groupId>io.etcd</groupId>",
 						"<artifactId>jetcd-core</artifactId>", "<version>0.8.7</version>", "lock.etcd.endpoints");

@@ -115,7 +115,8 @@ class JdbcLockAutoConfigurationTests {
 	@Test
 	void oneModeNamedAndRedisThereLeavesTheOtherOpen() {
 		this.withRedisAndDatabase.withPropertyValues("lock.correctness.backend=jdbc").run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("lock.efficiency.backend", "redis", "jdbc");
 		});
 	}
@@ -132,7 +133,7 @@ class JdbcLockAutoConfigurationTests {
 			.withPropertyValues("lock.correctness.backend=jdbc")
 			.withClassLoader(new FilteredClassLoader("org.springframework.jdbc"))
 			.run((context) -> {
-				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer()
+				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
 					.analyze(context.getStartupFailure());
 				assertThat(analysis.getAction()).contains("<artifactId>spring-boot-starter-jdbc</artifactId>", "driver",
 						"@LockDataSource");
@@ -142,7 +143,8 @@ class JdbcLockAutoConfigurationTests {
 	@Test
 	void missingTableEndsTheStartOfAnApplicationThatLocksByAnnotation() {
 		this.withDatabase.withInitializer(OwnTables.only("fence")).withBean(Locked.class).run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("Locked#run", "lock_entry");
 			assertThat(analysis.getAction()).contains("CREATE TABLE", "lock.tables.initialize=always");
 		});

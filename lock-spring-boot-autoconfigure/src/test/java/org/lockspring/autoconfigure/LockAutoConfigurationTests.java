@@ -174,7 +174,8 @@ class LockAutoConfigurationTests {
 	@Test
 	void missingClientOfTheNamedBackendIsExplained() {
 		this.withoutRedis.withPropertyValues("lock.correctness.backend=redis").run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("lock.correctness.backend", "redis");
 			assertThat(analysis.getAction()).contains("<artifactId>spring-boot-starter-data-redis</artifactId>",
 					"memory");
@@ -202,7 +203,8 @@ class LockAutoConfigurationTests {
 	@Test
 	void severalBackendsFailTheStartAndSayWhatToSet() {
 		this.contextRunner.withUserConfiguration(InMemory.class).run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("redis", "memory");
 			assertThat(analysis.getAction()).contains("lock.efficiency.backend", "@Primary");
 		});

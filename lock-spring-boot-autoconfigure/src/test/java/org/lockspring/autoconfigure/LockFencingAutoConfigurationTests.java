@@ -21,6 +21,7 @@ import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 import org.lockspring.autoconfigure.internal.check.RequiredTables;
 import org.lockspring.core.LockTemplate;
 import org.lockspring.fencing.FencingGuard;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.sql.LockTables;
 import org.lockspring.testing.PostgresServer;
@@ -115,7 +116,7 @@ class LockFencingAutoConfigurationTests {
 		given(definitions.methods(LockMode.CORRECTNESS)).willReturn(List.of("Job#run"));
 		DefaultListableBeanFactory beans = new DefaultListableBeanFactory(context);
 		beans.registerSingleton("definitions", definitions);
-		new RequiredTables(beans, context.getBean(LockTables.class)).afterSingletonsInstantiated();
+		new RequiredTables(beans, context.getBean(LockTables.class)).check(new Mistakes());
 	}
 
 	@Test

@@ -67,7 +67,8 @@ class LockStartCheckTests {
 	@Test
 	void correctnessWithoutTheTableFailsTheStartAndNamesTheStatement() {
 		this.withDatabase.withInitializer(OwnTables.only("lock")).withBean(Correct.class).run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getAction()).containsIgnoringCase("CREATE TABLE")
 				.contains("lock_fence", "lock.tables.initialize");
 		});
@@ -117,7 +118,7 @@ class LockStartCheckTests {
 			.withBean(Efficient.class)
 			.run((context) -> {
 				assertThat(context).hasFailed();
-				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer()
+				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
 					.analyze(context.getStartupFailure());
 				assertThat(analysis.getDescription() + analysis.getAction()).contains("lock.efficiency.backend",
 						"spring-boot-starter-data-redis");
@@ -158,7 +159,8 @@ class LockStartCheckTests {
 			.withPropertyValues("lock.correctness.unmet-assumptions=fail");
 		strict.withBean(Efficient.class).run((context) -> assertThat(context).hasNotFailed());
 		strict.withBean(Correct.class).run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("appendonly is no").doesNotContain("CONFIG SET");
 			assertThat(analysis.getAction()).startsWith("redis-counters: redis-cli CONFIG SET appendonly yes")
 				.contains("lock.intended.unmet-assumption", "'warn'");

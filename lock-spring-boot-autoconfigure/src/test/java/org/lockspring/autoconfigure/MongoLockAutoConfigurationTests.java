@@ -93,7 +93,8 @@ class MongoLockAutoConfigurationTests {
 		this.runner.withClassLoader(new FilteredClassLoader("com.mongodb.client"))
 			.withPropertyValues(EFFICIENCY)
 			.run((context) -> assertThat(
-					new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure()).getAction())
+					new InvalidLockDefinitionFailureAnalyzer(null, null).analyze(context.getStartupFailure())
+						.getAction())
 				.contains("spring-boot-starter-data-mongodb", "reactive driver"));
 	}
 

@@ -106,7 +106,8 @@ class RequestCheckTests {
 			.withBean(Seconds.class);
 		onRedlock.withPropertyValues("lock.ttl=2s").run((context) -> assertThat(context).hasNotFailed());
 		onRedlock.withPropertyValues("lock.ttl=3s").run((context) -> {
-			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure());
+			FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
+				.analyze(context.getStartupFailure());
 			assertThat(analysis.getDescription()).contains("Seconds#byDefault", "PT3S", "PT2S");
 			assertThat(analysis.getAction()).contains("lock.redlock.quarantine");
 		});

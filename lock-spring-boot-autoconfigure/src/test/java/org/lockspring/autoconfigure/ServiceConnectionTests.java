@@ -92,7 +92,8 @@ class ServiceConnectionTests {
 			.withClassLoader(new FilteredClassLoader("io.etcd"))
 			.withPropertyValues("lock.correctness.backend=etcd")
 			.run((context) -> assertThat(
-					new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure()).getAction())
+					new InvalidLockDefinitionFailureAnalyzer(null, null).analyze(context.getStartupFailure())
+						.getAction())
 				.contains("<artifactId>jetcd-core</artifactId>"));
 	}
 

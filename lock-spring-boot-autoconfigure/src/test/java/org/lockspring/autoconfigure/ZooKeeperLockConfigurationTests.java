@@ -90,7 +90,8 @@ class ZooKeeperLockConfigurationTests {
 	void nameWithoutAddressIsExplained() {
 		this.contextRunner.withPropertyValues("lock.correctness.backend=zookeeper")
 			.run((context) -> assertThat(
-					new InvalidLockDefinitionFailureAnalyzer().analyze(context.getStartupFailure()).getAction())
+					new InvalidLockDefinitionFailureAnalyzer(null, null).analyze(context.getStartupFailure())
+						.getAction())
 				.contains("lock.zookeeper.connect-string"));
 	}
 
@@ -148,7 +149,7 @@ class ZooKeeperLockConfigurationTests {
 		this.contextRunner.withClassLoader(new FilteredClassLoader("org.apache.curator"))
 			.withPropertyValues("lock.efficiency.backend=zookeeper", "lock.zookeeper.connect-string=127.0.0.1:1")
 			.run((context) -> {
-				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer()
+				FailureAnalysis analysis = new InvalidLockDefinitionFailureAnalyzer(null, null)
 					.analyze(context.getStartupFailure());
 				assertThat(analysis.getAction()).contains("<groupId>org.apache.curator</groupId>",
 						"<artifactId>curator-framework</artifactId>", "<version>5.9.0</version>",

@@ -11,6 +11,7 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.annotation.internal.method.PlannedLock;
 import org.lockspring.internal.Memo;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.transaction.internal.CallerTransactions;
 
 import org.springframework.beans.factory.BeanFactory;
@@ -31,13 +32,13 @@ public final class CallerSuspension {
 
 	/**
 	 * Check the methods that have the attribute, and note those that could have it.
-	 * @throws InvalidLockDefinitionException if it cannot work
+	 * @param mistakes receives those on which it cannot work
 	 */
-	public void check(List<LockedMethod> methods) {
+	public void check(List<LockedMethod> methods, Mistakes mistakes) {
 		if (methods.isEmpty()) {
 			return;
 		}
-		methods.stream().filter((method) -> !method.joinsTransaction()).forEach(this::require);
+		mistakes.checkEach(methods.stream().filter((method) -> !method.joinsTransaction()).toList(), this::require);
 		// Overloaded methods have one name in their requests
 		Supplier<Map<String, Boolean>> candidates = Memo.of(() -> methods.stream()
 			.collect(Collectors.toMap((method) -> LockedMethod.name(method.method(), method.type()),

@@ -11,8 +11,10 @@ import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
 import org.lockspring.annotation.RequiresFencingToken;
+import org.lockspring.assumption.internal.DurationUnits;
 import org.lockspring.core.LockSettings;
 import org.lockspring.internal.Memo;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.transaction.internal.SoleTransaction;
 
@@ -99,9 +101,26 @@ public final class LockedMethods {
 	}
 
 	public PlannedLock prepare(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type) {
-		DistributedLock annotation = declaration.synthesize();
 		String subject = LockedMethod.describe(method, type);
 		checkOverrides(declaration, subject);
+		try {
+			return plan(declaration, method, type, subject);
+		}
+		catch (InvalidLockDefinitionException ex) {
+			// One annotation often lacks several units, and none depends on another
+			// attribute
+			Mistakes mistakes = new Mistakes();
+			mistakes.add(ex);
+			mistakes.checkEach(List.of("ttl", "waitTime", "minHold"),
+					(name) -> DurationUnits.check(subject + " " + name,
+							this.attributes.resolve(subject + " " + name, declaration.getString(name)), this.reporter));
+			throw mistakes.failure();
+		}
+	}
+
+	private PlannedLock plan(MergedAnnotation<DistributedLock> declaration, Method method, Class<?> type,
+			String subject) {
+		DistributedLock annotation = declaration.synthesize();
 		LockKeyExpression expression = this.attributes.key(declaration.getString("key"), declaration,
 				LockDeclarations.declaring(declaration, method, type), subject);
 		checkPlaceholders(annotation, subject);

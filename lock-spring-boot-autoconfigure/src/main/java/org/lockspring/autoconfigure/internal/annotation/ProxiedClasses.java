@@ -1,6 +1,7 @@
 package org.lockspring.autoconfigure.internal.annotation;
 
 import java.lang.reflect.Modifier;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,6 +11,7 @@ import java.util.stream.Stream;
 import org.lockspring.annotation.internal.method.LockDeclarations;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.annotation.internal.method.LockedMethods;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.aop.SpringProxy;
@@ -59,11 +61,11 @@ final class ProxiedClasses {
 	 * Check the classes that are known at startup.
 	 * @param defined those of all bean definitions with locks, even without a proxy yet
 	 */
-	void start(Stream<Class<?>> defined) {
+	void start(Stream<Class<?>> defined, Mistakes mistakes) {
 		this.started = true;
-		this.waiting.forEach(this::check);
+		mistakes.checkEach(this.waiting, this::check);
 		defined.filter((type) -> this.waiting.stream().noneMatch((proxied) -> proxied.type() == type))
-			.forEach((type) -> check(new Proxied(type, true, true)));
+			.forEach((type) -> mistakes.check(() -> check(new Proxied(type, true, true))));
 	}
 
 	private void check(Proxied proxied) {
@@ -71,25 +73,27 @@ final class ProxiedClasses {
 			return;
 		}
 		Class<?> type = proxied.type();
-		List<LockedMethod> locked = lockedMethods(type);
-		locked.forEach(ProxiedClasses::checkModifiers);
+		Mistakes mistakes = new Mistakes();
+		List<LockedMethod> locked = lockedMethods(type, mistakes);
+		mistakes.checkEach(locked, ProxiedClasses::checkModifiers);
 		// Spring's own implementations of interfaces run default methods on the proxy
 		if (!locked.isEmpty() && !type.isInterface() && !SpringProxy.class.isAssignableFrom(type)) {
-			new SelfInvocationCheck(locked, proxied.subclassed(), proxied.defined()).find()
-				.forEach(this.reporter::report);
+			mistakes.checkEach(new SelfInvocationCheck(locked, proxied.subclassed(), proxied.defined()).find(),
+					this.reporter::report);
 		}
+		mistakes.finish();
 		this.accepted.add(proxied);
 	}
 
-	List<LockedMethod> lockedMethods(Class<?> type) {
+	/** Return the locked methods whose annotations can work, and note the others. */
+	List<LockedMethod> lockedMethods(Class<?> type, Mistakes mistakes) {
 		if (!LockDeclarations.mayContain(type)) {
 			return List.of();
 		}
-		ReflectionUtils.MethodFilter locked = (method) -> this.methods.get(method, type).isLocked();
-		return MethodIntrospector.selectMethods(type, locked)
-			.stream()
-			.map((method) -> this.methods.get(method, type))
-			.toList();
+		List<LockedMethod> prepared = new ArrayList<>();
+		mistakes.checkEach(MethodIntrospector.selectMethods(type, (ReflectionUtils.MethodFilter) (method) -> true),
+				(method) -> prepared.add(this.methods.get(method, type)));
+		return prepared.stream().filter(LockedMethod::isLocked).toList();
 	}
 
 	static void checkModifiers(LockedMethod method) {

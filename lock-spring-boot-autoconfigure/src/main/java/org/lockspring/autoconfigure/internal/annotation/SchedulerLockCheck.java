@@ -7,24 +7,23 @@ import java.util.List;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.annotation.internal.method.LockedMethod;
 import org.lockspring.core.internal.hook.LockAdapter;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.StartCheck;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 
 /** Warns of ShedLock's jobs whose {@code lockAtLeastFor} skips their next tick. */
-public record SchedulerLockCheck(ConfigurableListableBeanFactory beans,
-		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record SchedulerLockCheck(ConfigurableListableBeanFactory beans, Reporter reporter) implements StartCheck {
 
 	/** By name, because ShedLock's Spring module is optional. */
 	private static final String ANNOTATIONS = "net.javacrumbs.shedlock.spring.annotation.";
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public void check(Mistakes mistakes) {
 		// A provider of the application that replaces the library's is not its concern
 		if (this.beans.getBeanNamesForType(LockAdapter.class, false, false).length == 0) {
 			return;

@@ -27,23 +27,22 @@ import org.lockspring.core.LeaseParticipant;
 import org.lockspring.core.LockBackends;
 import org.lockspring.core.internal.hook.NamedLockListener;
 import org.lockspring.internal.Timeouts;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.report.StartCheck;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
  * Refuses locks that have moved to another store because the class path has changed. No
  * property names their backend, and a store of the application has traces of a different
  * one. The start waits briefly for the search, and the first lock for the rest.
  */
-public final class BackendMoveCheck implements LeaseParticipant, NamedLockListener, SmartInitializingSingleton,
-		DisposableBean, AopInfrastructureBean {
+public final class BackendMoveCheck implements LeaseParticipant, NamedLockListener, StartCheck, DisposableBean {
 
 	private static final Log logger = LogFactory.getLog(BackendMoveCheck.class);
 
@@ -80,7 +79,7 @@ public final class BackendMoveCheck implements LeaseParticipant, NamedLockListen
 	}
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public void check(Mistakes mistakes) {
 		TraceSearch search = search();
 		if (this.reporter.isFailing() && search.awaitConnections(CONNECTION_WAIT)) {
 			search.awaitResponses();

@@ -2,15 +2,15 @@ package org.lockspring.autoconfigure.internal.check;
 
 import java.util.List;
 
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.report.StartCheck;
 import org.lockspring.web.FencedRequestFactory;
 import org.lockspring.web.ReactiveFencedConnector;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.http.client.ClientHttpRequestFactoryBuilder;
 import org.springframework.http.client.reactive.ClientHttpConnector;
 import org.springframework.util.ClassUtils;
@@ -19,8 +19,7 @@ import org.springframework.util.ClassUtils;
  * Reports that the hosts get no tokens. It looks at what Spring Boot gives to the
  * clients, so it does not depend on how a version of Spring Boot builds that.
  */
-public record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
-		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record HttpClientCheck(ListableBeanFactory beans, List<String> hosts, Reporter reporter) implements StartCheck {
 
 	public static final String HOSTS = "lock.fencing.http.hosts";
 
@@ -29,7 +28,7 @@ public record HttpClientCheck(ListableBeanFactory beans, List<String> hosts,
 	public static final String WEB_CLIENTS = "org.springframework.web.reactive.function.client.WebClient$Builder";
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public void check(Mistakes mistakes) {
 		if (this.hosts.isEmpty() || this.reporter.isIntended(Risk.TOKENS_NOT_SENT, List.of(HOSTS))) {
 			return;
 		}

@@ -10,6 +10,7 @@ import java.util.regex.Pattern;
 import org.apache.commons.logging.LogFactory;
 
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.core.convert.ConversionException;
 import org.springframework.core.io.UrlResource;
@@ -25,6 +26,9 @@ import org.springframework.util.ClassUtils;
 record KnownProperty(ConfigurationPropertyName name, String type) {
 
 	private static final Pattern ENTRY_START = Pattern.compile("(?=\"name\":)");
+
+	/** The value of a placeholder is not known here. */
+	private static final Pattern WEAKENING = Pattern.compile("(?i)false|off|no|0|warn|ignore|run|memory|.*\\$\\{.*");
 
 	/**
 	 * Read the metadata in the library's jar.
@@ -67,6 +71,10 @@ record KnownProperty(ConfigurationPropertyName name, String type) {
 		return (start < 0) ? "" : entry.substring(start + key.length(), entry.indexOf('"', start + key.length()));
 	}
 
+	boolean isNumber() {
+		return this.type.equals(Integer.class.getName());
+	}
+
 	boolean isDuration() {
 		return this.type.equals(Duration.class.getName());
 	}
@@ -89,6 +97,15 @@ record KnownProperty(ConfigurationPropertyName name, String type) {
 			// The value of a placeholder is not known here
 			return value.toString().contains("${");
 		}
+	}
+
+	/**
+	 * Return whether a value could turn a protection off, or move the locks to memory.
+	 */
+	boolean mayWeaken(Object value) {
+		String last = this.name.getLastElement(Form.DASHED);
+		return last.equals("enabled") || last.equals("bootstrap")
+				|| ((isEnum() || resolve() == Boolean.class) && WEAKENING.matcher(value.toString().strip()).matches());
 	}
 
 	private Class<?> resolve() {

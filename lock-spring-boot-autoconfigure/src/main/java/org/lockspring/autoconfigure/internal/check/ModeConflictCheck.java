@@ -14,18 +14,17 @@ import org.lockspring.core.LockBackends;
 import org.lockspring.core.internal.hook.KeysInTwoStores;
 import org.lockspring.core.internal.hook.NamedLockListener;
 import org.lockspring.internal.ManagedLease;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.StartCheck;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
  * Applies {@link KeysInTwoStores} to the annotations at startup, and to the calls of this
  * process.
  */
-public final class ModeConflictCheck
-		implements LeaseParticipant, NamedLockListener, SmartInitializingSingleton, AopInfrastructureBean {
+public final class ModeConflictCheck implements LeaseParticipant, NamedLockListener, StartCheck {
 
 	private static final int MAX_KEYS = 2048;
 
@@ -54,13 +53,12 @@ public final class ModeConflictCheck
 	}
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public void check(Mistakes mistakes) {
 		rule(Integer.MAX_VALUE).ifPresent((rule) -> this.definitions.ifAvailable((declared) -> {
 			declared.requests(LockMode.CORRECTNESS)
 				.forEach((request) -> KeyShapes.of(request).forEach((shape) -> rule.remember(shape, request)));
-			declared.requests(LockMode.EFFICIENCY)
-				.forEach((request) -> KeyShapes.of(request)
-					.forEach((shape) -> rule.conflict(shape, request).ifPresent(this.reporter::report)));
+			mistakes.checkEach(declared.requests(LockMode.EFFICIENCY), (request) -> KeyShapes.of(request)
+				.forEach((shape) -> rule.conflict(shape, request).ifPresent(this.reporter::report)));
 		}));
 	}
 

@@ -8,12 +8,12 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.lockspring.LockMode;
 import org.lockspring.core.LockBackends;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
+import org.lockspring.internal.report.StartCheck;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.data.mongodb.MongoDatabaseFactory;
 import org.springframework.data.mongodb.core.MongoTemplate;
@@ -26,14 +26,14 @@ import org.springframework.data.mongodb.core.MongoTemplate;
  * @param named whether a property of Spring Boot names a database
  */
 public record MongoDatabaseCheck(ConfigurableListableBeanFactory beanFactory, boolean named,
-		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
+		Reporter reporter) implements StartCheck {
 
 	private static final Log logger = LogFactory.getLog(MongoDatabaseCheck.class);
 
 	private static final String BACKEND = "distributedLockMongoBackend";
 
 	@Override
-	public void afterSingletonsInstantiated() {
+	public void check(Mistakes mistakes) {
 		try {
 			if (isUsed()) {
 				check(this.beanFactory.getBean(MongoDatabaseFactory.class));

@@ -1,13 +1,21 @@
 package org.lockspring.autoconfigure.internal.check;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 import org.lockspring.LockRequest;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Risk;
+
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.PropertySourceOrigin;
+import org.springframework.boot.origin.TextResourceOrigin;
+import org.springframework.util.function.ThrowingSupplier;
 
 /**
  * Describes a namespace that differs from what its author typed, or from that of an
@@ -23,6 +31,9 @@ final class NamespaceFlaws {
 	 */
 	private static final Pattern PADDING = Pattern
 		.compile("(?U)^[\\s\"'`\\p{Pi}\\p{Pf}]+|[\\s\"'`\\p{Pi}\\p{Pf}]+$|[\\s\\p{Cc}\\p{Cf}&&[^ ]]");
+
+	/** A value in YAML, which an anchor or a tag may precede. */
+	private static final Pattern SCALAR = Pattern.compile("(?<!\\S)[^\\s&!][^\\s,}]*");
 
 	/** A decoder puts this in place of bytes that it cannot read. */
 	private static final String UNREADABLE = "\uFFFD";
@@ -55,6 +66,37 @@ final class NamespaceFlaws {
 					.formatted(LockRequest.describe(value), flaw),
 				"Write %s. %s. To keep the present name, write %s=%s".formatted(line(property, meant), RENAMING,
 						Risk.SUSPECT_VALUE.property(), property)));
+	}
+
+	/** Describe a name that YAML has read as a number or a boolean, and so changed. */
+	static Optional<Report> converted(ConfigurationProperty property, boolean error) {
+		String name = property.getName().toString();
+		String read = property.getValue().toString();
+		return typed(property).filter((typed) -> !typed.equals(read))
+			.map((typed) -> new Report(Risk.SUSPECT_VALUE, error, name,
+					"YAML reads %s as %s, so an instance that reads it as intended has other locks".formatted(typed,
+							read),
+					"Write %s: \"%s\". %s. To keep the present name, write %1$s: \"%s\"".formatted(name, typed,
+							RENAMING, read)));
+	}
+
+	/** Only the file still has the spelling of such a value. */
+	private static Optional<String> typed(ConfigurationProperty property) {
+		Origin origin = (property.getOrigin() instanceof PropertySourceOrigin source) ? source.getOrigin()
+				: property.getOrigin();
+		if (property.getValue() instanceof CharSequence || !(origin instanceof TextResourceOrigin file)
+				|| file.getResource() == null || file.getLocation() == null) {
+			return Optional.empty();
+		}
+		return ThrowingSupplier
+			.of(() -> Objects.requireNonNull(file.getResource()).getContentAsString(StandardCharsets.UTF_8))
+			.get()
+			.lines()
+			.skip(file.getLocation().getLine())
+			.findFirst()
+			.map((line) -> SCALAR.matcher(line).region(file.getLocation().getColumn(), line.length()))
+			.filter(Matcher::find)
+			.map(Matcher::group);
 	}
 
 	/** Spring Boot reads a properties file as ISO 8859-1, but editors write UTF-8. */

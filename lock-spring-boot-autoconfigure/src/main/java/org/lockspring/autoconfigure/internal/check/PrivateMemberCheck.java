@@ -6,14 +6,13 @@ import jakarta.persistence.EntityManagerFactory;
 import org.lockspring.LockMode;
 import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 import org.lockspring.internal.PrivateMember;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
-import org.lockspring.messaging.internal.EventListeners;
+import org.lockspring.internal.report.StartCheck;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
@@ -22,16 +21,15 @@ import org.springframework.util.ClassUtils;
  * Reports the private members that a library on the class path lacks. That is an error
  * only if the application is seen to use the feature that needs one.
  */
-public record PrivateMemberCheck(ListableBeanFactory beans,
-		Reporter reporter) implements SmartInitializingSingleton, AopInfrastructureBean {
+public record PrivateMemberCheck(ListableBeanFactory beans, Reporter reporter) implements StartCheck {
 
 	@Override
-	public void afterSingletonsInstantiated() {
-		PrivateMember.missing()
-			.forEach((each) -> this.reporter.report(new Report(Risk.UNSUPPORTED_VERSION, isNeeded(each), each.type(),
-					"this version has no accessible '%s', so %s".formatted(each.member(), each.consequence()),
-					"Use an earlier version of that library, or upgrade the lock library")
-				.named(each.member())));
+	public void check(Mistakes mistakes) {
+		mistakes.checkEach(PrivateMember.missing().toList(),
+				(each) -> this.reporter.report(new Report(Risk.UNSUPPORTED_VERSION, isNeeded(each), each.type(),
+						"this version has no accessible '%s', so %s".formatted(each.member(), each.consequence()),
+						"Use an earlier version of that library, or upgrade the lock library")
+					.named(each.member())));
 	}
 
 	private boolean isNeeded(PrivateMember member) {

@@ -2,17 +2,18 @@ package org.lockspring.autoconfigure.internal.check;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.aot.AotDetector;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
@@ -33,6 +34,14 @@ final class PropertyNameCheck {
 
 	private static final ConfigurationPropertyName INTENDED = PREFIX.append("intended");
 
+	private static final String STORES = "lock.efficiency.backend and lock.correctness.backend choose the store, as in lock.efficiency.backend=jdbc";
+
+	/** The groups that users expect to have a switch, and what decides instead. */
+	private static final Map<String, String> CHOICES = Map.of("redis", STORES, "redlock", STORES, "jdbc", STORES,
+			"etcd", STORES, "zookeeper", STORES, "mongodb", STORES, "redisson",
+			"The locks use Redisson only for the keys in lock.redisson.names. " + STORES, "shedlock",
+			"ShedLock uses these locks unless the application declares a LockProvider bean");
+
 	private final List<KnownProperty> known;
 
 	private final ConfigurableEnvironment environment;
@@ -42,8 +51,7 @@ final class PropertyNameCheck {
 
 	private final Supplier<UsedProperties> used;
 
-	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment,
-			ConfigurableListableBeanFactory beanFactory) {
+	PropertyNameCheck(List<KnownProperty> known, ConfigurableEnvironment environment, Supplier<UsedProperties> used) {
 		// The metadata has one map for all ids, which would accept a misspelled one
 		this.known = Stream
 			.concat(known.stream().filter((each) -> !each.name().equals(INTENDED)),
@@ -55,17 +63,17 @@ final class PropertyNameCheck {
 		this.environment = environment;
 
 		this.corrections = SingletonSupplier.of(() -> new PropertyCorrections(this.known));
-		this.used = SingletonSupplier.of(() -> new UsedProperties(beanFactory, environment, known));
+		this.used = used;
 	}
 
-	void check(Reporter reporter) {
+	void check(Reporter reporter, Mistakes mistakes) {
 		// The conditions ran at build time, so the names that they read are not known
 		if (AotDetector.useGeneratedArtifacts()) {
 			return;
 		}
 		for (ConfigurationPropertySource source : ConfigurationPropertySources.get(this.environment)) {
 			if (source instanceof IterableConfigurationPropertySource iterable) {
-				iterable.stream().toList().forEach((name) -> check(source, name, reporter));
+				mistakes.checkEach(iterable.stream().toList(), (name) -> check(source, name, reporter));
 			}
 		}
 	}
@@ -92,8 +100,7 @@ final class PropertyNameCheck {
 			// A declaration without effect hides nothing
 			reporter.report(new Report(Risk.UNKNOWN_PROPERTY, !INTENDED.isAncestorOf(name), subject,
 					"there is no such property, so the locks ignore it",
-					meant.isEmpty() ? removal(Objects.requireNonNull(property).getValue())
-							: "Write " + spell(meant.stream(), variable)));
+					remedy(words, meant, Objects.requireNonNull(property).getValue(), variable)));
 		}
 	}
 
@@ -102,14 +109,22 @@ final class PropertyNameCheck {
 	 */
 	private static boolean isOurs(ConfigurationPropertySource source, ConfigurationProperty property) {
 		return source.getUnderlyingSource() instanceof OriginTrackedMapPropertySource
-				&& PREFIX.isAncestorOf(property.getName()) && !property.getValue().toString().isEmpty();
+				&& (PREFIX.isAncestorOf(property.getName()) || PREFIX.equals(property.getName()))
+				&& !property.getValue().toString().isEmpty();
 	}
 
-	/** A value such as 'jdbc' tells which properties were meant. */
-	private String removal(Object value) {
-		String fitting = value.toString().contains("${") ? ""
-				: spell(this.known.stream().filter((each) -> each.isEnum() && each.accepts(value)), false);
-		return fitting.isEmpty() ? "Remove it, or correct its name" : "Remove it, or write " + fitting;
+	/**
+	 * Without a similar name, a value such as 'jdbc' tells which properties were meant.
+	 */
+	private String remedy(PropertyWords name, List<KnownProperty> similar, Object value, boolean variable) {
+		if (name.size() == 3 && name.last().equals("enabled") && CHOICES.containsKey(name.elements().get(1))) {
+			return "Remove it. " + CHOICES.get(name.elements().get(1));
+		}
+		Stream<KnownProperty> meant = similar.isEmpty()
+				? this.known.stream().filter((each) -> each.isEnum() && each.accepts(value)) : similar.stream();
+		String safe = spell(meant.filter((each) -> !each.mayWeaken(value)), variable);
+		return safe.isEmpty() ? "Remove it, or correct its name"
+				: (similar.isEmpty() ? "Remove it, or write " : "Write ") + safe;
 	}
 
 	private static String spell(Stream<KnownProperty> properties, boolean variable) {

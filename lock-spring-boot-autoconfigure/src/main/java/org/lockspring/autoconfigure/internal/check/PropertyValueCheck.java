@@ -1,12 +1,16 @@
 package org.lockspring.autoconfigure.internal.check;
 
-import java.util.List;
+import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.StreamSupport;
 
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockRequest;
 import org.lockspring.assumption.internal.DurationUnits;
 import org.lockspring.internal.report.Report;
@@ -15,10 +19,13 @@ import org.lockspring.internal.report.Risk;
 
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /** Reports values that the binder accepts, but reads differently than their author. */
-record PropertyValueCheck(Binder binder, Reporter reporter) {
+record PropertyValueCheck(Environment environment, Binder binder, Supplier<UsedProperties> used, Reporter reporter) {
 
 	private static final String NAMESPACE = "lock.namespace";
 
@@ -33,6 +40,10 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 	/** Neither is a namespace that somebody has chosen. */
 	private static final Set<String> LABELS = Set.of(APPLICATION, "lock.instance-name");
 
+	/** The manual gives zero a meaning for these. */
+	private static final Set<String> MAY_BE_ZERO = Set.of("lock.wait-time", "lock.assumptions.interval",
+			"lock.leader.first-election-timeout");
+
 	/** The fallback for an empty value, where that decides who excludes whom. */
 	private static final Map<String, String> FALLBACKS = Map.of("lock.efficiency.backend",
 			"the locks are in whichever store is available", "lock.correctness.backend",
@@ -40,36 +51,61 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 			"the tables are those in the connection's schema", "lock.fencing.jdbc.data-source",
 			"the primary DataSource is the guarded one");
 
-	void checkDurations(List<KnownProperty> known) {
-		known.stream()
-			.filter(KnownProperty::isDuration)
-			.forEach((property) -> text(property.name().toString()).ifPresent((value) -> checkUnit(property, value)));
-	}
-
-	private void checkUnit(KnownProperty property, String value) {
+	/** Check a duration or a count. An order may be any number. */
+	void checkNumber(KnownProperty property) {
 		String name = property.name().toString();
-		if (name.endsWith("retention")) {
-			DurationUnits.checkLong(name, value, this.reporter);
+		String value = (property.isDuration() || property.isNumber()) ? text(name).orElse("") : "";
+		if (value.isBlank() || name.endsWith(".order")) {
+			return;
 		}
-		else {
-			DurationUnits.check(name, value, this.reporter);
+		Duration duration = property.isDuration() ? this.binder.bind(name, Duration.class).get()
+				: Duration.ofMillis(this.binder.bind(name, Integer.class).get());
+		boolean mayBeZero = MAY_BE_ZERO.contains(name);
+		if (duration.compareTo(Duration.ofMillis(mayBeZero ? 0 : 1)) < 0) {
+			throw new InvalidLockDefinitionException(name,
+					"\"%s\" is %s".formatted(value,
+							mayBeZero ? "negative" : "less than 1" + (property.isDuration() ? " ms" : "")),
+					"Remove it to get the default, or write a larger value" + (name.startsWith("lock.hand-over.")
+							? ". To turn hand-overs off, set lock.hand-over.enabled=false" : ""));
+		}
+		if (property.isDuration()) {
+			(name.endsWith("retention") ? DurationUnits.findLong(name, value) : DurationUnits.find(name, value))
+				.map(this::unlessShared)
+				.ifPresent(this.reporter::report);
 		}
 	}
 
-	/** Check the texts that decide where the locks are. */
-	void checkTexts(List<KnownProperty> known) {
-		for (KnownProperty property : known) {
-			String name = property.name().toString();
-			// Any text is a valid password, and a report would reveal a part of it
-			if (property.type().equals(String.class.getName()) && !name.endsWith(".password")) {
-				text(name).ifPresent((value) -> checkPlaceholder(name, value));
-			}
-			else if (property.type().equals("java.util.List<java.lang.String>")) {
-				this.binder.bind(name, Bindable.listOf(String.class))
-					.ifBound((values) -> values.forEach((value) -> checkPlaceholder(name, value)));
-			}
+	/** A unit would break a field of the application that is a number. */
+	private Report unlessShared(Report unit) {
+		return !this.used.get().isShared(PropertyWords.of(unit.subject())) ? unit
+				: unit.withRemedy("Both the application and the locks read this name. Give the application's property "
+						+ "another name, and remove this one. If the locks need the value too, keep it with a unit");
+	}
+
+	/** Check a text, which may decide where the locks are. */
+	void checkText(KnownProperty property) {
+		String name = property.name().toString();
+		// Any text is a valid password, and a report would reveal a part of it
+		if (property.type().equals(String.class.getName()) && !name.endsWith(".password")) {
+			text(name).ifPresent((value) -> checkPlaceholder(name, value));
 		}
-		FALLBACKS.forEach(this::checkNotEmpty);
+		else if (property.type().equals("java.util.List<java.lang.String>")) {
+			this.binder.bind(name, Bindable.listOf(String.class))
+				.ifBound((values) -> values.forEach((value) -> checkPlaceholder(name, value)));
+		}
+		if (FALLBACKS.containsKey(name)) {
+			checkNotEmpty(name, FALLBACKS.get(name));
+		}
+	}
+
+	/** Only the source whose value counts is checked. */
+	private void checkYaml(String name) {
+		StreamSupport.stream(ConfigurationPropertySources.get(this.environment).spliterator(), false)
+			.map((source) -> source.getConfigurationProperty(ConfigurationPropertyName.of(name)))
+			.filter(Objects::nonNull)
+			.findFirst()
+			.flatMap((property) -> NamespaceFlaws.converted(property, !LABELS.contains(name)))
+			.ifPresent(this.reporter::report);
 	}
 
 	/**
@@ -83,6 +119,7 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 		}
 		if (explicit.filter(StringUtils::hasText).isPresent()) {
 			NamespaceFlaws.of(NAMESPACE, explicit.get(), true).ifPresent(this.reporter::report);
+			checkYaml(NAMESPACE);
 			return;
 		}
 		if (namespace.equals("application")) {
@@ -91,6 +128,7 @@ record PropertyValueCheck(Binder binder, Reporter reporter) {
 		}
 		text(APPLICATION).filter(namespace::equals).ifPresent((value) -> {
 			checkPlaceholder(APPLICATION, value);
+			checkYaml(APPLICATION);
 			NamespaceFlaws.of(APPLICATION, value, false).ifPresent(this.reporter::report);
 		});
 	}

@@ -34,9 +34,13 @@ import org.springframework.util.ReflectionUtils;
  */
 final class UsedProperties {
 
-	private static final Pattern NAME = Pattern.compile("(?i)\\b(spring[._])?lock[\\w.-]+");
+	private static final Pattern NAME = Pattern
+		.compile("(?i)\\b(spring[._])?lock[\\w.-]*\\p{Alnum}|(?<=\\$\\{)lock\\b");
 
 	private final Set<PropertyWords> names = new HashSet<>();
+
+	/** These include the library's own. */
+	private final Set<PropertyWords> bound = new HashSet<>();
 
 	/** The application owns every name below these. */
 	private final List<PropertyWords> prefixes = new ArrayList<>();
@@ -44,7 +48,7 @@ final class UsedProperties {
 	UsedProperties(ConfigurableListableBeanFactory beanFactory, ConfigurableEnvironment environment,
 			List<KnownProperty> known) {
 		beanFactory.getBeanProvider(BoundConfigurationProperties.class)
-			.ifAvailable((bound) -> bound.getAll().keySet().forEach((name) -> this.names.add(PropertyWords.of(name))));
+			.ifAvailable((all) -> all.getAll().keySet().forEach((name) -> this.bound.add(PropertyWords.of(name))));
 		ConditionEvaluationReport report = ConditionEvaluationReport.find(beanFactory);
 		if (report != null) {
 			report.getConditionAndOutcomesBySource()
@@ -73,8 +77,13 @@ final class UsedProperties {
 	 * ambiguous
 	 */
 	boolean contains(PropertyWords name, boolean variable) {
-		return this.prefixes.stream().anyMatch(name::isWithin) || this.names.contains(name)
-				|| (variable && this.names.stream().anyMatch((used) -> used.letters().equals(name.letters())));
+		return isShared(name) || Stream.concat(this.names.stream(), this.bound.stream())
+			.anyMatch((used) -> variable ? used.letters().equals(name.letters()) : used.equals(name));
+	}
+
+	/** Return whether the application reads one of the library's names too. */
+	boolean isShared(PropertyWords name) {
+		return this.prefixes.stream().anyMatch(name::isWithin) || this.names.contains(name);
 	}
 
 	private void addPlaceholders(PropertySource<?> source) {

@@ -6,8 +6,6 @@ import javax.sql.DataSource;
 
 import org.lockspring.autoconfigure.LockDataSource;
 import org.lockspring.autoconfigure.internal.LockProperties;
-import org.lockspring.autoconfigure.internal.check.LockStartCheck;
-import org.lockspring.autoconfigure.internal.check.RequiredTables;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
 import org.lockspring.autoconfigure.internal.condition.LockBackendType;
@@ -76,11 +74,6 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 	LockTableInitializer distributedLockDataSourceScriptDatabaseInitializer(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, TableSetup setup) {
 		return new LockTableInitializer(lockDataSource.getIfAvailable(dataSource::getObject), "lock", setup);
-	}
-
-	@Bean
-	LockStartCheck.Requirement distributedLockTableCheck(RequiredTables tables) {
-		return (mode, backend, methods) -> tables.check();
 	}
 
 	static class OnLockDataSource extends AnyNestedCondition {

@@ -1,7 +1,5 @@
 package org.lockspring.web.internal.submission;
 
-import java.util.stream.Stream;
-
 import org.lockspring.annotation.internal.call.ReactiveLocking;
 import org.lockspring.annotation.internal.method.LockedMethod;
 
@@ -17,14 +15,13 @@ public final class LockSubmissionCheck {
 	private LockSubmissionCheck() {
 	}
 
-	public static void check(BeanFactory beanFactory, Stream<LockedMethod> methods) {
-		methods.filter((method) -> method.guard() != null && !method.isReactive()).forEach((method) -> {
-			if (ClassUtils.isPresent("reactor.core.publisher.Flux", LockSubmissionCheck.class.getClassLoader())
-					&& ReactiveLocking.findsHeaders(beanFactory)) {
-				throw method.refuse("in Spring WebFlux, @RejectDuplicates finds the request only for a reactive method",
-						"Return a Mono, or let the function suspend");
-			}
-		});
+	public static void check(BeanFactory beanFactory, LockedMethod method) {
+		if (method.guard() != null && !method.isReactive()
+				&& ClassUtils.isPresent("reactor.core.publisher.Flux", LockSubmissionCheck.class.getClassLoader())
+				&& ReactiveLocking.findsHeaders(beanFactory)) {
+			throw method.refuse("in Spring WebFlux, @RejectDuplicates finds the request only for a reactive method",
+					"Return a Mono, or let the function suspend");
+		}
 	}
 
 }

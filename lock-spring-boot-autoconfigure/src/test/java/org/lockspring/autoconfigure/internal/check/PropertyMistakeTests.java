@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,8 +17,10 @@ import org.lockspring.annotation.DistributedLock;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
+import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
 import org.lockspring.autoconfigure.ReportedMistakes;
 import org.lockspring.core.LockSettings;
+import org.lockspring.internal.report.Mistakes;
 import org.lockspring.memory.MemoryLockBackend;
 import org.lockspring.testing.LockMistakes;
 
@@ -32,6 +35,8 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.PropertiesPropertySourceLoader;
 import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceTransactionManagerAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -43,6 +48,9 @@ import org.springframework.core.env.SimpleCommandLinePropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.data.mongodb.MongoDatabaseFactory;
+import org.springframework.data.mongodb.core.SimpleMongoClientDatabaseFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -64,13 +72,16 @@ class PropertyMistakeTests {
 		});
 	}
 
-	/** Return all errors. With the default settings, the first one stops the start. */
+	/** Return all errors. With the default settings, one failed start lists them. */
 	private List<String> reports(PropertySource<?> source) {
 		List<String> reports = new ArrayList<>();
 		with(source).withPropertyValues("lock.on-mistake=warn")
 			.run((context) -> reports.addAll(ReportedMistakes.of(context)));
 		if (!reports.isEmpty()) {
-			with(source).run((context) -> assertThat(context).getFailure().hasMessageContaining(reports.get(0)));
+			with(source).run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll(reports.stream()
+					.flatMap((report) -> Stream.of(report.split("\\. ", 2)))
+					.toArray(String[]::new)));
 		}
 		return reports;
 	}
@@ -108,12 +119,12 @@ class PropertyMistakeTests {
 			lock.etcd.username=me                 | lock.etcd.user
 			lock.zookeeper.connection-string=a:1  | lock.zookeeper.connect-string
 			lock.tll=5s                           | lock.ttl
-			lock.enable=false                     | lock.enabled
+			lock.on-mistak=fail                   | lock.on-mistake
 			lock.name-spaces=orders               | lock.namespace
 			lock.wait.time=5s                     | lock.wait-time
 			lock.max-hold=2h                      | lock.renewal.max-hold
 			lock.correctness.ttl=5s               | lock.ttl
-			lock.jdbc.enabled=false               | lock.fencing.jdbc.enabled
+			lock.claim-on-acquire=true            | lock.fencing.claim-on-acquire
 			lock.jdbc.data-source=main            | lock.fencing.jdbc.data-source
 			lock.fencing.hosts=ledger             | lock.fencing.http.hosts
 			lock.lock.ttl=5s                      | lock.ttl
@@ -161,7 +172,11 @@ class PropertyMistakeTests {
 		environment.getPropertySources()
 			.addFirst(new SystemEnvironmentPropertySource("all-systemEnvironment", variables));
 		LockMistakes mistakes = LockMistakes.warning();
-		new PropertyNameCheck(known, environment, new DefaultListableBeanFactory()).check(mistakes.reporter());
+		Mistakes refusals = new Mistakes();
+		new PropertyNameCheck(known, environment,
+				() -> new UsedProperties(new DefaultListableBeanFactory(), environment, known))
+			.check(mistakes.reporter(), refusals);
+		refusals.finish();
 		assertThat(mistakes.list()).isEmpty();
 	}
 
@@ -212,6 +227,130 @@ class PropertyMistakeTests {
 	void valueThatMayBeRightStartsWithAWarning(String line, String text) {
 		with(source(line)).run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).singleElement()
 			.satisfies((warning) -> assertThat(warning.statement()).contains(text)));
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "lock.enable=false", "locks.enabled=false", "lock.etcd.ssl.enabled=true",
+			"lock.on-mistak=warn", "lock.level=warn", "lock.backend=memory", "lock.store=memory",
+			"lock.on-unavailable=run", "lock.claim-on-acquire=off", "lock.claim-on-acquire=${CLAIM}",
+			"lock.fencing.enabled=false", "lock.redlock.bootstrp=true", "lock.unmet-assumptions=ignore" })
+	void settingThatWeakensTheLocksIsNotSuggested(String line) throws IOException {
+		assertThat(reports(file(line))).singleElement()
+			.asString()
+			.contains("ignore it. Remove it, or correct its name. If");
+	}
+
+	@ParameterizedTest
+	@CsvSource({ "redis, choose the store", "redlock, choose the store", "jdbc, choose the store",
+			"etcd, choose the store", "zookeeper, choose the store", "mongodb, choose the store",
+			"redisson, lock.redisson.names", "shedlock, LockProvider" })
+	void switchOfAStoreIsAnsweredWithTheRealChoice(String group, String advice) throws IOException {
+		assertThat(reports(file("lock." + group + ".enabled=false"))).singleElement()
+			.asString()
+			.contains("Remove it. ", advice)
+			.doesNotContain(" lock.enabled", "fencing");
+	}
+
+	@Test
+	void unitIsNotAdvisedForANameThatTheApplicationReads() {
+		ApplicationContextRunner plain = this.runner;
+		for (Class<?> reader : List.of(Injected.class, Bound.class)) {
+			this.runner = plain.withBean(reader);
+			assertThat(reports("lock.ttl=100")).singleElement()
+				.asString()
+				.contains("Both the application and the locks read this name")
+				.doesNotContain("100ms");
+			assertThat(reports("lock.wait-time=100")).singleElement().asString().contains("Write \"100ms\"");
+		}
+	}
+
+	@Test
+	void zeroAndNegativeValuesAreRefusedUnlessTheyAreDocumented() {
+		List<String> valid = List.of("lock.wait-time=0", "lock.assumptions.interval=0",
+				"lock.leader.first-election-timeout=0", "lock.annotation.order=0", "lock.annotation.order=-1");
+		List<KnownProperty> numbers = KnownProperty.all()
+			.stream()
+			.filter((property) -> property.type().matches("java.(time.*|lang.(Integer|Long|Double))"))
+			.toList();
+		assertThat(numbers).hasSizeGreaterThan(20);
+		for (KnownProperty property : numbers) {
+			for (String value : List.of("0", property.isDuration() ? "-1s" : "-1")) {
+				String line = property.name() + "=" + value;
+				withStoreOf(line).withPropertyValues(line).run((context) -> {
+					if (valid.contains(line)) {
+						assertThat(context).as(line).hasNotFailed();
+					}
+					else {
+						assertThat(context).as(line).getFailure().hasStackTraceContaining(property.name().toString());
+					}
+				});
+			}
+		}
+	}
+
+	@ParameterizedTest
+	@CsvSource(delimiter = '|', textBlock = """
+			lock.namespace: 007          | 007   | 7
+			lock.namespace: 1.10 # stage | 1.10  | 1.1
+			lock.namespace: no           | no    | false
+			lock.namespace: &name 1_000  | 1_000 | 1000
+			lock: {namespace: 0x1F}      | 0x1F  | 31
+			""")
+	void namespaceThatYamlChangesIsRefusedAndEitherRemedyStarts(String line, String typed, String read)
+			throws IOException {
+		assertThat(reports(yaml("app: shop\n" + line))).singleElement()
+			.asString()
+			.contains("Write lock.namespace: \"" + typed + "\". ",
+					"To keep the present name, write lock.namespace: \"" + read + "\"");
+		for (String name : List.of(typed, read)) {
+			with(yaml("lock.namespace: \"" + name + "\""))
+				.run((context) -> assertThat(context.getBean(LockSettings.class).namespace()).isEqualTo(name));
+		}
+	}
+
+	@Test
+	void valueThatYamlKeepsOrThatIsOverriddenStarts() throws IOException {
+		assertThat(reports(yaml("lock.namespace: 2024"))).isEmpty();
+		assertThat(reports(yaml("lock:\r\n  namespace: true\r\n"))).isEmpty();
+		this.runner = with(yaml("lock.namespace: 007"));
+		assertThat(reports("LOCK_NAMESPACE=007")).isEmpty();
+	}
+
+	@Test
+	void prefixWithAValueIsRefusedUnlessTheApplicationReadsIt() throws IOException {
+		assertThat(reports(yaml("lock: false"))).singleElement()
+			.asString()
+			.startsWith("lock: there is no such property")
+			.doesNotContain("lock.enabled");
+		assertThat(reports(yaml("lock: false\napp.locking: ${lock}"))).isEmpty();
+		assertThat(reports(yaml("lock:"))).isEmpty();
+	}
+
+	/** The store's own constructor sees the value before the check does. */
+	private ApplicationContextRunner withStoreOf(String line) {
+		String group = line.split("[.=]", -1)[1];
+		ApplicationContextRunner named = this.runner.withPropertyValues("lock.efficiency.backend=" + group,
+				"lock.correctness.backend=" + group);
+		ApplicationContextRunner database = this.runner
+			.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class,
+					DataSourceTransactionManagerAutoConfiguration.class, LockFencingAutoConfiguration.class));
+		return switch (group) {
+			case "redis" ->
+				named.withBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory("localhost", 1));
+			case "redlock" -> named
+				.withPropertyValues("lock.redlock.nodes=redis://localhost:1,redis://localhost:2,redis://localhost:3");
+			case "etcd" -> named.withPropertyValues("lock.etcd.endpoints=http://localhost:1");
+			case "zookeeper" -> named.withPropertyValues("lock.zookeeper.connect-string=localhost:1");
+			case "mongodb" -> named.withBean(MongoDatabaseFactory.class,
+					() -> new SimpleMongoClientDatabaseFactory("mongodb://localhost:1/none"));
+			case "jdbc" -> named.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class));
+			case "fencing", "once" -> database;
+			default -> this.runner;
+		};
+	}
+
+	private static PropertySource<?> yaml(String text) throws IOException {
+		return new YamlPropertySourceLoader().load("yaml", new ByteArrayResource(text.getBytes(UTF_8))).get(0);
 	}
 
 	@Test
@@ -266,13 +405,13 @@ class PropertyMistakeTests {
 
 	@ParameterizedTest
 	@CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-			lock.ttl=30                           | means 30 milliseconds. Write "30s" for seconds, or "30ms" for
-			lock.ttl=1200                         | Write "1200s"
-			lock.ttl=30000                        | or "30000ms"
-			lock.redlock.node-timeout=50          | or "50ms"
+			lock.ttl=30                           | means 30 milliseconds. Write "30ms" for milliseconds, or "30s" for
+			lock.ttl=1200                         | or "1200s"
+			lock.ttl=30000                        | Write "30000ms"
+			lock.redlock.node-timeout=50          | Write "50ms"
 			LOCK_WAIT_TIME=5                      | lock.wait-time: "5" has no unit
-			lock.ttl=${UNDEFINED_TTL:3600}        | Write "3600s"
-			lock.once.retention=90000             | Write "90000d" for days, or "90000ms"
+			lock.ttl=${UNDEFINED_TTL:3600}        | Write "3600ms"
+			lock.once.retention=90000             | Write "90000ms" for milliseconds, or "90000d"
 			lock.once.retention=3M                | minutes, not months. Write "90d" for months, or "3m"
 			lock.namespace=${UNDEFINED_APP}       | '${UNDEFINED_APP}' is not resolved
 			lock.namespace=shop-$(STAGE)          | '$(STAGE)' is not resolved
@@ -358,6 +497,20 @@ class PropertyMistakeTests {
 		@DistributedLock(key = "report", ttl = "${lock.jdbc.ttl}")
 		public void write() {
 		}
+
+	}
+
+	static class Injected {
+
+		@Value("${lock.ttl:1}")
+		long ttl;
+
+	}
+
+	@ConfigurationProperties("lock")
+	static class Bound {
+
+		long ttl;
 
 	}
 
