@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -70,6 +69,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 /** With {@code joinTransaction = false}, the caller's transaction does not count. */
 @Tag("extended")
@@ -289,7 +289,7 @@ class JoinTransactionTests {
 				Arguments.of(Named.of("configured", plain), SecondByDefault.class, false));
 	}
 
-	/** As without the lock, a write to the caller's other database stays its own. */
+	/** A write to the caller's other database would commit after the release. */
 	@ParameterizedTest
 	@MethodSource("managers")
 	void onlyTheManagerOfTheMethodGivesUpItsConnection(BiConsumer<BeanFactory, Runnable> method, Class<?> bean,
@@ -298,13 +298,13 @@ class JoinTransactionTests {
 			Wallets wallets = context.getBean(Wallets.class);
 
 			inTransaction(context, (caller) -> {
-				method.accept(context, () -> wallets.add(1));
+				Throwable failure = catchThrowable(() -> method.accept(context, () -> wallets.add(1)));
+				assertThat(failure)
+					.matches((thrown) -> suspended ? thrown == null : thrown instanceof InvalidLockDefinitionException);
 				assertThat(context.getBean(LockTemplate.class).isLocked("efficient")).isFalse();
-				caller.setRollbackOnly();
+				wallets.add(10);
 			});
-
-			assertThat(wallets.balance()).isEqualTo(suspended ? 101 : 100);
-			assertThat(Wallets.reports(context)).isEmpty();
+			assertThat(wallets.balance()).isEqualTo(suspended ? 111 : 110);
 		});
 	}
 
@@ -338,29 +338,27 @@ class JoinTransactionTests {
 	}
 
 	@Test
-	void onlyACallerThatCanWriteWithoutAClaimIsReported() {
+	void onlyAWriteThatCommitsAfterTheReleaseIsRefused() {
 		application("memory").withUserConfiguration(TwoManagers.class, Stock.class).run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
-			Runnable take = () -> context.getBean(Stock.class).take(wallets::balance);
-			Supplier<List<String>> reports = () -> Wallets.reports(context)
-				.stream()
-				.filter((report) -> report.contains("another manager"))
-				.toList();
-
-			take.run();
-			wallets.reading(() -> {
-				take.run();
-				return true;
+			Stock stock = context.getBean(Stock.class);
+			LockTemplate locks = context.getBean(LockTemplate.class);
+			LockRequest same = LockRequest.of("stock").withMode(LockMode.CORRECTNESS);
+			Runnable deposit = () -> stock.take(() -> wallets.add(1));
+			JdbcTemplate own = new JdbcTemplate(
+					context.getBean("second", JdbcTransactionManager.class).getDataSource());
+			inTransaction(context,
+					(caller) -> stock.take(() -> own.update("UPDATE wallet SET balance = ?", wallets.balance())));
+			locks.executeWithoutResult(same, (lease) -> inTransaction(context, (caller) -> deposit.run()));
+			assertThat(Wallets.reports(context)).isEmpty();
+			inTransaction(context, (caller) -> {
+				locks.execute(same, (lease) -> true);
+				deposit.run();
 			});
-			context.getBean(LockTemplate.class)
-				.execute(LockRequest.of("stock").withMode(LockMode.CORRECTNESS), (lease) -> {
-					inTransaction(context, (caller) -> take.run());
-					return true;
-				});
-			assertThat(reports.get()).isEmpty();
-
-			inTransaction(context, (caller) -> take.run());
-			assertThat(reports.get()).singleElement().asString().contains("Stock", "REQUIRES_NEW");
+			inTransaction(context,
+					(caller) -> assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(deposit::run)
+						.withMessageContainingAll("Stock#take", "another manager", "REQUIRES_NEW"));
+			assertThat(wallets.balance()).isEqualTo(102);
 		});
 	}
 

@@ -72,7 +72,7 @@ class TwoManagersTests {
 				});
 
 				assertThat(instance.balance(1)).isEqualTo(2);
-				assertThat(instance.reports()).anyMatch((report) -> report.contains("another manager"));
+				assertThat(instance.reports()).noneMatch((report) -> report.contains("another manager"));
 			}
 		}
 

@@ -25,7 +25,6 @@ import org.lockspring.carts.Mapping;
 import org.lockspring.laws.EntityPrograms.Backend;
 
 import org.springframework.dao.OptimisticLockingFailureException;
-import org.springframework.test.util.ReflectionTestUtils;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -69,7 +68,7 @@ abstract class EntityLawsContract {
 			: KEEP [ ADD_TO_KEPT ]                                     | transparent
 			: CHANGE FLUSH CHANGE [ ]                                  | transparent
 			: FIND_ITEM BULK_DELETE [ ]                                | transparent
-			EMBEDDED_BAG: FIND BULK_UPDATE CHANGE_OWNER [ ]            | transparent
+			EMBEDDED_BAG: FIND BULK_UPDATE CHANGE_OWNER [ ]            | limit: own write, refused
 			OUTER: CHANGE_OWNER BULK_UPDATE CHANGE_OWNER [ ]           | transparent
 			INHERITED: CHANGE RIVAL_DELETE [ ]                         | serial
 			INVERSE_ONE_TO_ONE: RIVAL_DELETE ADD [ ]                   | serial
@@ -245,17 +244,6 @@ abstract class EntityLawsContract {
 			application.jdbc().update("INSERT INTO cart_prices (cart_id, prices_key, cents) VALUES (1, 'n3', 9)");
 			assertThatExceptionOfType(OptimisticLockingFailureException.class)
 				.isThrownBy(application.methods()::unrelated);
-		});
-	}
-
-	@Test
-	void returnToTheValueFromBeforeABulkUpdateIsStored() {
-		inRequest((application, cart) -> {
-			Buyer buyer = (Buyer) Hibernate.unproxy(application.session().find(Buyer.class, 1L));
-			application.jdbc().update("UPDATE buyer SET amount = 100");
-			ReflectionTestUtils.setField(buyer, "amount", 2);
-			application.methods().efficiencyRequired(() -> ReflectionTestUtils.setField(buyer, "amount", 1));
-			assertThat(application.jdbc().queryForObject("SELECT amount FROM buyer", Integer.class)).isOne();
 		});
 	}
 

@@ -3,15 +3,15 @@ package org.lockspring.laws;
 import com.zaxxer.hikari.HikariDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.lockspring.carts.Carts.Buyer;
 import org.lockspring.carts.Carts.Cart;
 import org.lockspring.laws.EntityPrograms.Backend;
 import org.lockspring.testing.UsesServer;
 
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.dao.OptimisticLockingFailureException;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 @Tag("extended")
 @UsesServer({ "h2", "redis" })
@@ -49,13 +49,17 @@ class H2EntityLawsTests extends EntityLawsContract {
 	}
 
 	@Test
-	@ExtendWith(OutputCaptureExtension.class)
-	void overwritingAnUpdateThatKeptTheVersionIsReportedOnce(CapturedOutput output) {
-		try (EntityPrograms programs = new EntityPrograms(Database.H2)) {
-			programs.check("EMBEDDED_BAG OUTER: CHANGE_OWNER BULK_UPDATE CHANGE_OWNER [ ]");
-			assertThat(output).doesNotContain("without a new version");
-			programs.check("EMBEDDED_BAG: FIND BULK_UPDATE CHANGE_OWNER [ BULK_UPDATE ] CHANGE_OWNER LOCK");
-			assertThat(output).containsOnlyOnce("Buyer#amount: SQL has changed it without a new version");
+	void overwritingAnUpdateThatKeptTheVersionIsRefused() {
+		try (EntityApplication application = EntityApplication.start(Database.H2, Backend.DISABLED)) {
+			application.reset();
+			application.inView(() -> {
+				Buyer buyer = application.session().find(Buyer.class, 1L);
+				application.jdbc().update("UPDATE buyer SET amount = 100");
+				buyer.amount(2);
+				assertThatExceptionOfType(OptimisticLockingFailureException.class)
+					.isThrownBy(application.methods()::unrelated);
+			});
+			assertThat(application.jdbc().queryForObject("SELECT amount FROM buyer", Integer.class)).isEqualTo(100);
 		}
 	}
 

@@ -48,6 +48,9 @@ public interface ConnectionRules {
 	 */
 	boolean isCoveredByOuter(ManagedLease lease);
 
+	/** Refuse a write that the caller's transaction would commit after the release. */
+	void checkWrite(List<LockLease> leases, Connection connection);
+
 	/** Check a query that a router may have sent to a replica. */
 	void checkRead(LockLease lease, Connection connection);
 

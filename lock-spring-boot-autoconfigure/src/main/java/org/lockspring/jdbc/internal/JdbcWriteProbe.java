@@ -37,6 +37,11 @@ public record JdbcWriteProbe(Supplier<LockTables> tables) implements WriteProbe 
 		return jdbc(transaction).map(JdbcTransactionObjectSupport::getConnectionHolder);
 	}
 
+	@Override
+	public boolean isObserved(Object resource) {
+		return resource instanceof ConnectionHolder;
+	}
+
 	private static Optional<JdbcTransactionObjectSupport> jdbc(TransactionStatus transaction) {
 		return (transaction instanceof DefaultTransactionStatus status
 				&& status.getTransaction() instanceof JdbcTransactionObjectSupport jdbc && jdbc.hasConnectionHolder())

@@ -112,6 +112,7 @@ final class ObservedTransaction {
 			checkRead(kind, leases);
 		}
 		if (!leases.isEmpty() && kind.mayWrite()) {
+			rules().checkWrite(leases, this.target);
 			boolean claims = needsClaims(kind, leases);
 			if (!isOpen()) {
 				return commitAlone(kind, leases, claims, statement, call);

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -26,26 +27,36 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class ChangesAfterCommit implements TransactionSynchronization {
 
+	static final String REMEDY = "Add @Transactional(propagation = REQUIRES_NEW) to the listener, and load the entities there";
+
 	private final ManagedLease lease;
 
 	private final List<ManagedEntities> contexts;
 
+	private final Consumer<ManagedEntity> unwritten;
+
 	private final Reporter reporter;
 
-	private ChangesAfterCommit(ManagedLease lease, List<ManagedEntities> contexts, Reporter reporter) {
+	private ChangesAfterCommit(ManagedLease lease, List<ManagedEntities> contexts, Consumer<ManagedEntity> unwritten,
+			Reporter reporter) {
+		this.unwritten = unwritten;
 		this.lease = lease;
 		this.contexts = contexts;
 		this.reporter = reporter;
 	}
 
-	/** Watch the thread's transaction, unless that has been done for another lock. */
-	static void watch(LockLease lease, Supplier<List<ManagedEntities>> contexts, Reporter reporter) {
+	/**
+	 * Watch the thread's transaction, unless that has been done for another lock.
+	 * @param unwritten receives each entity that a callback has changed
+	 */
+	static void watch(LockLease lease, Supplier<List<ManagedEntities>> contexts, Consumer<ManagedEntity> unwritten,
+			Reporter reporter) {
 		ManagedLease managed = ManagedLease.of(lease);
 		if (managed.isFromStore() && lease.mode() == LockMode.CORRECTNESS && TransactionState.current().isOpen()) {
 			TransactionState.current()
 				.callbacks()
 				.ifPresent((callbacks) -> callbacks.state(ChangesAfterCommit.class, () -> {
-					ChangesAfterCommit watcher = new ChangesAfterCommit(managed, contexts.get(), reporter);
+					ChangesAfterCommit watcher = new ChangesAfterCommit(managed, contexts.get(), unwritten, reporter);
 					callbacks.registerFirst(watcher);
 					return watcher;
 				}));
@@ -59,10 +70,8 @@ final class ChangesAfterCommit implements TransactionSynchronization {
 			return;
 		}
 		Report report = TransactionReports.of(Risk.CHANGE_AFTER_COMMIT, false, this.lease,
-				"an after-commit listener has changed entities of this transaction. The change is never written, or "
-						+ "by a later transaction that the lock may not protect",
-				"Add @Transactional(propagation = REQUIRES_NEW) to the listener, and load the entities there");
-		if (!this.reporter.wants(report)) {
+				"an after-commit listener has changed entities of this transaction. The change is not stored", REMEDY);
+		if (this.reporter.isIntended(report.risk(), report.names())) {
 			return;
 		}
 		Set<Object> before = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -77,6 +86,7 @@ final class ChangesAfterCommit implements TransactionSynchronization {
 				boolean merged = ChangesAfterCommit.this.lease.commits() > commits + 1;
 				if (hasQueuedWrites() || (!merged && !before.containsAll(changed()))) {
 					ChangesAfterCommit.this.reporter.report(report);
+					open().forEach((context) -> context.unwritten(before).forEach(ChangesAfterCommit.this.unwritten));
 				}
 			}
 

@@ -164,12 +164,9 @@ final class EntityState {
 		return this.persister.isVersioned() ? attribute == version() : isUpdatable(attribute) && !hasWrittenRow();
 	}
 
-	/**
-	 * A mutable value may also have parts that the caller has not changed, and that are
-	 * stale.
-	 */
+	/** Return whether only this transaction's own SQL can have made a change stale. */
 	boolean mayOverwrite(int attribute) {
-		return isWritten(attribute) && (!this.types[attribute].isMutable() || hasWrittenRow());
+		return isWritten(attribute) && hasWrittenRow();
 	}
 
 	boolean hasWrittenRow() {

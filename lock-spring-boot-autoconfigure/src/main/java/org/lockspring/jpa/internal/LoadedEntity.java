@@ -134,9 +134,6 @@ final class LoadedEntity {
 		try {
 			collections.forEach((collection) -> pending.add(collection.refresh(replaced)));
 			for (int i : stale) {
-				if (this.state.isChanged(i) && !this.state.hasWrittenRow()) {
-					this.managed.reports().overwriting(this.state.name(i));
-				}
 				this.state.refresh(i, fresh[i], replaced);
 			}
 			if (newerRow && this.persister.isVersioned() && this.persister.isMutable()) {

@@ -123,12 +123,12 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 
 	/** Return the entities that the caller may have changed and not written yet. */
 	List<Object> changed() {
-		return entities().filter(ManagedEntities::mayBeChanged).map(ManagedEntity::entity).toList();
+		return withDeleted().filter(ManagedEntities::mayBeChanged).map(ManagedEntity::entity).toList();
 	}
 
 	private static boolean mayBeChanged(ManagedEntity managed) {
 		try {
-			return managed.state().isChanged();
+			return managed.isPending();
 		}
 		catch (RuntimeException ex) {
 			return true;
@@ -136,22 +136,24 @@ record ManagedEntities(EventSource session, EntityReports reports) {
 	}
 
 	/**
-	 * Warn about the first entity that a critical section has changed, and that no
-	 * transaction has written.
-	 * @param changedBefore the entities that were changed before the critical section
+	 * Return the new changes that no transaction has written, and no version protects.
+	 * @param changedBefore an earlier result of {@link #changed()}
 	 */
-	void reportUnwritten(Set<Object> changedBefore) {
-		entities()
-			.filter((managed) -> !managed.persister().isVersioned() && !changedBefore.contains(managed.entity())
-					&& managed.state().isChanged())
-			.findFirst()
-			.ifPresent((managed) -> this.reports.unwritten(managed.entry().getEntityName()));
+	List<ManagedEntity> unwritten(Set<Object> changedBefore) {
+		return withDeleted().filter(
+				(managed) -> !managed.hasVersion() && !changedBefore.contains(managed.entity()) && managed.isPending())
+			.toList();
 	}
 
 	private Stream<ManagedEntity> entities() {
+		return withDeleted().filter((managed) -> managed.entry().getStatus() != Status.DELETED);
+	}
+
+	private Stream<ManagedEntity> withDeleted() {
 		return Stream.of(this.session.getPersistenceContextInternal().reentrantSafeEntityEntries())
 			.filter((managed) -> managed.getValue().getStatus() == Status.MANAGED
-					|| managed.getValue().getStatus() == Status.READ_ONLY)
+					|| managed.getValue().getStatus() == Status.READ_ONLY
+					|| managed.getValue().getStatus() == Status.DELETED)
 			.filter((managed) -> Hibernate.isInitialized(managed.getKey()))
 			.map((managed) -> new ManagedEntity(this.session, managed.getKey(), managed.getValue(), this.reports,
 					new ArrayList<>(0)));

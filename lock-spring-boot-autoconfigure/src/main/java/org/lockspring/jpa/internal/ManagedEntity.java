@@ -3,6 +3,7 @@ package org.lockspring.jpa.internal;
 import java.util.List;
 
 import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.Status;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.persister.entity.EntityPersister;
 
@@ -26,6 +27,16 @@ record ManagedEntity(EventSource session, Object entity, EntityEntry entry, Enti
 
 	EntityState state() {
 		return new EntityState(this.session, this.entity, this.entry);
+	}
+
+	/** Return whether a flush would insert, update or delete the row. */
+	boolean isPending() {
+		return !this.entry.isExistsInDatabase() || this.entry.getStatus() == Status.DELETED || state().isChanged();
+	}
+
+	/** Return whether a version refuses a write that overwrites newer data. */
+	boolean hasVersion() {
+		return this.entry.isExistsInDatabase() && persister().isVersioned();
 	}
 
 	/**

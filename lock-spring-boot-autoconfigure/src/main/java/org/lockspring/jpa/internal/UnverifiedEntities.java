@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
+import org.hibernate.FlushMode;
 import org.hibernate.SessionEventListener;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
@@ -18,12 +19,15 @@ import org.lockspring.sql.internal.Snapshots;
 import org.lockspring.transaction.internal.TransactionReports;
 
 /**
- * The entities of one session that a lock could not refresh, and that have no version. An
- * update of one is reported before it is written.
+ * The entities of one session that have no version, and that a lock could not refresh or
+ * has left unwritten. An update of one is reported before it is written.
  */
 final class UnverifiedEntities implements SessionEventListener {
 
 	private final IdentityHashMap<Object, Watch> watches = new IdentityHashMap<>();
+
+	/** The changes that a lock has left behind, which only the same lock may write. */
+	private final IdentityHashMap<Object, Unwritten> unwritten = new IdentityHashMap<>();
 
 	private final EventSource session;
 
@@ -62,6 +66,18 @@ final class UnverifiedEntities implements SessionEventListener {
 			.map((newer) -> TransactionReports.oldSnapshot(held, action)));
 	}
 
+	void addUnwritten(ManagedEntity managed, LockLease lease, String remedy) {
+		this.user = Thread.currentThread();
+		String name = managed.entry().getEntityName();
+		this.unwritten
+			.put(managed.entity(), new Unwritten(managed, managed.entry().getLoadedState(), lease.key(), new Report(
+					Risk.UNWRITTEN_ENTITY, true, name,
+					"it was changed under a lock, and would be written after the release, so it can overwrite the work of the next holder",
+					remedy)
+				.named(Report.namesOf(name, TransactionReports.origin(lease)))
+				.underLock(lease.key())));
+	}
+
 	private static @Nullable Object @Nullable [] copy(ManagedEntity managed) {
 		try {
 			return managed.state().copy();
@@ -80,6 +96,10 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	/** Note the changes of a critical section, whose transaction may flush them later. */
 	void leaving(LockLease lease) {
+		// The lock has compared them with their rows, and the transaction keeps it
+		if (isInTransaction()) {
+			this.unwritten.values().removeIf((change) -> change.key().equals(lease.key()));
+		}
 		this.watches.replaceAll((entity, watch) -> (watch.lease().key().equals(lease.key()) && isChanged(entity, watch))
 				? new Watch(lease, watch.entry(), watch.snapshot(), watch.before(), watch.report(), true) : watch);
 	}
@@ -95,13 +115,37 @@ final class UnverifiedEntities implements SessionEventListener {
 	@Override
 	public void partialFlushStart() {
 		if (isInTransaction()) {
-			flushStart();
+			committing();
 		}
+	}
+
+	/** A read-only transaction does not flush, but another one may merge its entities. */
+	void committing() {
+		if (this.session.getHibernateFlushMode() != FlushMode.MANUAL) {
+			checkUnwritten();
+		}
+		checkUnverified();
 	}
 
 	@Override
 	public void flushStart() {
-		this.watches.entrySet().removeIf((each) -> isReplaced(each.getKey(), each.getValue()));
+		checkUnwritten();
+		checkUnverified();
+	}
+
+	private void checkUnwritten() {
+		this.unwritten.values()
+			.removeIf((change) -> isReplaced(change.managed().entity(), change.managed().entry(), change.snapshot()));
+		for (Unwritten change : this.unwritten.values()) {
+			if (!CurrentLock.isHeld(change.key()) && change.managed().isPending()) {
+				this.reporter.report(change.report());
+			}
+		}
+	}
+
+	private void checkUnverified() {
+		this.watches.entrySet()
+			.removeIf((each) -> isReplaced(each.getKey(), each.getValue().entry(), each.getValue().snapshot()));
 		this.watches.forEach((entity, watch) -> {
 			LockLease lease = CurrentLock.leases(watch.lease().key())
 				.stream()
@@ -115,9 +159,9 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	/** A flush or a refresh gives the entity a new snapshot. */
 	@SuppressWarnings("ReferenceEquality")
-	private boolean isReplaced(Object entity, Watch watch) {
-		return this.session.getPersistenceContextInternal().getEntry(entity) != watch.entry()
-				|| watch.entry().getLoadedState() != watch.snapshot();
+	private boolean isReplaced(Object entity, EntityEntry entry, Object @Nullable [] snapshot) {
+		return this.session.getPersistenceContextInternal().getEntry(entity) != entry
+				|| entry.getLoadedState() != snapshot;
 	}
 
 	private boolean isChanged(Object entity, Watch watch) {
@@ -137,6 +181,10 @@ final class UnverifiedEntities implements SessionEventListener {
 			@Nullable Object @Nullable [] before, Function<LockLease, Optional<Report>> report,
 			boolean changedUnderLock) {
 
+	}
+
+	@SuppressWarnings("ArrayRecordComponent") // only its identity counts
+	private record Unwritten(ManagedEntity managed, Object @Nullable [] snapshot, String key, Report report) {
 	}
 
 }

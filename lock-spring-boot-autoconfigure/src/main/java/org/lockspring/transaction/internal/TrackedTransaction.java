@@ -72,6 +72,9 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	/** The resources that stay bound during a call that must not join. */
 	private List<Object> callerResources = List.of();
 
+	/** The keys of that call which are released before this transaction commits. */
+	private List<String> unjoinedKeys = List.of();
+
 	TrackedTransaction(@Nullable TransactionStatus status, @Nullable TrackedTransaction outer,
 			@Nullable TransactionCallbacks callbacks, Listener listener) {
 		this.status = status;
@@ -187,10 +190,20 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 
 	// Calls that do not join
 
-	Runnable leaveToCaller(List<Object> resources) {
-		List<Object> before = this.callerResources;
+	Runnable leaveToCaller(List<Object> resources, List<String> keys) {
+		List<Object> resourcesBefore = this.callerResources;
+		List<String> keysBefore = this.unjoinedKeys;
 		this.callerResources = resources;
-		return () -> this.callerResources = before;
+		this.unjoinedKeys = keys;
+		return () -> {
+			this.callerResources = resourcesBefore;
+			this.unjoinedKeys = keysBefore;
+		};
+	}
+
+	boolean outlives(String key, Object resource) {
+		return this.callerResources.contains(resource) && this.unjoinedKeys.contains(key)
+				&& isOpenAnd((status) -> !status.isReadOnly());
 	}
 
 	List<Object> callerResources() {

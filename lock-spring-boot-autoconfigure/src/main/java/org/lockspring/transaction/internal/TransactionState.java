@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
+import org.lockspring.LockLease;
 import org.lockspring.LockMode;
 import org.lockspring.internal.ManagedLease;
 
@@ -308,15 +309,16 @@ public final class TransactionState {
 	/**
 	 * Note that the resources that are still bound belong to the caller of a method with
 	 * {@code joinTransaction = false}. The method's manager has suspended only its own.
+	 * @param keys the keys of the call that the caller neither holds nor keeps
 	 * @return undoes this after the call
 	 */
-	public Runnable leaveToCaller() {
+	public Runnable leaveToCaller(List<String> keys) {
 		TrackedTransaction caller = innermost();
 		if (caller == null) {
 			return () -> {
 			};
 		}
-		return caller.leaveToCaller(List.copyOf(TransactionSynchronizationManager.getResourceMap().values()));
+		return caller.leaveToCaller(List.copyOf(TransactionSynchronizationManager.getResourceMap().values()), keys);
 	}
 
 	/**
@@ -343,6 +345,16 @@ public final class TransactionState {
 			}
 		}
 		return found;
+	}
+
+	/** Return whether the writes of a bound resource commit after a lease has ended. */
+	public boolean commitsAfter(LockLease lease, Object resource) {
+		for (TrackedTransaction tracked = innermost(); tracked != null; tracked = tracked.outer()) {
+			if (tracked.outlives(lease.key(), resource)) {
+				return true;
+			}
+		}
+		return false;
 	}
 
 	// Locks

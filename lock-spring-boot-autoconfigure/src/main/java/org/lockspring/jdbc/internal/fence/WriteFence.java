@@ -16,12 +16,14 @@ import org.lockspring.CurrentLock;
 import org.lockspring.LockLease;
 import org.lockspring.LockLostException;
 import org.lockspring.LockRequest;
+import org.lockspring.core.internal.hook.DataLocks;
 import org.lockspring.fencing.FencingGuard;
 import org.lockspring.fencing.StaleFencingTokenException;
 import org.lockspring.internal.ClaimTimeout;
 import org.lockspring.internal.ManagedLease;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.jdbc.internal.ConnectionRules;
 import org.lockspring.jdbc.internal.ConnectionWrapper;
 import org.lockspring.jdbc.internal.DriverCall;
@@ -32,6 +34,7 @@ import org.lockspring.jdbc.internal.ReplicaReads;
 import org.lockspring.sql.internal.SqlEffect;
 import org.lockspring.sql.internal.SqlKind;
 import org.lockspring.transaction.internal.TransactionGuard;
+import org.lockspring.transaction.internal.TransactionReports;
 import org.lockspring.transaction.internal.TransactionState;
 import org.lockspring.transaction.internal.fence.BorrowedCommits;
 import org.lockspring.transaction.internal.fence.TransactionFence;
@@ -200,6 +203,20 @@ public record WriteFence(DataSource dataSource, TransactionFence fence, FencingG
 		}
 		catch (SQLException ex) {
 			throw new UncategorizedSQLException("Inspect the open transaction", null, ex);
+		}
+	}
+
+	@Override
+	public void checkWrite(List<LockLease> leases, Connection connection) {
+		Object holder = TransactionSynchronizationManager.getResource(this.dataSource);
+		TransactionState state = TransactionState.current();
+		for (LockLease lease : leases) {
+			if (holder != null && state.commitsAfter(lease, holder) && DataLocks.includes(lease)
+					&& isBound(connection)) {
+				report(TransactionReports.of(Risk.UNGUARDED_TRANSACTION, true, lease,
+						"it has joinTransaction = false, but writes in its caller's transaction, which belongs to another manager and commits after the release",
+						"Write there in a REQUIRES_NEW transaction of that manager, or remove joinTransaction = false"));
+			}
 		}
 	}
 

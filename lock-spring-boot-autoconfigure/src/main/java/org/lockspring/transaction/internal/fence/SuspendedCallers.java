@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 import org.jspecify.annotations.Nullable;
+import org.lockspring.CurrentLock;
 import org.lockspring.core.internal.hook.Admission;
 import org.lockspring.internal.Memo;
 import org.lockspring.transaction.internal.CallerTransactions;
@@ -71,11 +72,15 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 		try {
 			// Even a refused call is no code that runs without a transaction
 			TransactionState.current().terminations().betweenInnerTransactions();
-			return this.synchronizations.without(call);
+			return this.synchronizations.without(call, keys.stream().filter(this::isNewKey).toList());
 		}
 		finally {
 			manager.commit(scope);
 		}
+	}
+
+	private boolean isNewKey(String key) {
+		return !CurrentLock.isHeld(key) && this.releases.stream().allMatch((release) -> release.kept(key).isEmpty());
 	}
 
 	@Override
@@ -132,9 +137,9 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 	@SuppressWarnings("serial") // it never leaves its bean
 	private static final class Synchronizations extends AbstractPlatformTransactionManager {
 
-		@Nullable Object without(Call call) throws Throwable {
+		@Nullable Object without(Call call, List<String> newKeys) throws Throwable {
 			SuspendedResourcesHolder suspended = suspend(null);
-			Runnable rejoin = TransactionState.current().leaveToCaller();
+			Runnable rejoin = TransactionState.current().leaveToCaller(newKeys);
 			try {
 				return call.run();
 			}
