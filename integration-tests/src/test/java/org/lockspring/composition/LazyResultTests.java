@@ -19,7 +19,6 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-import kotlinx.coroutines.CompletableDeferred;
 import kotlinx.coroutines.CompletableDeferredKt;
 import kotlinx.coroutines.flow.FlowKt;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -42,6 +41,7 @@ import reactor.core.publisher.Mono;
 
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.context.request.async.DeferredResult;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -171,6 +171,38 @@ class LazyResultTests {
 				assertThat(closed).hasValue(3);
 				assertThat(methods.once(() -> "not recorded yet")).isEqualTo("not recorded yet");
 			});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "", "transaction" })
+	void streamIsAcceptedWhileItsCallerHoldsTheLock(String backend) {
+		(backend.isEmpty() ? Wallets.withDefaults(Methods.class) : Wallets.application(backend, Methods.class))
+			.run((context) -> {
+				LockTemplate locks = context.getBean(LockTemplate.class);
+				Methods methods = context.getBean(Methods.class);
+				PlatformTransactionManager manager = context.getBean(PlatformTransactionManager.class);
+				List<Supplier<Object>> calls = List.of(() -> locks.execute(REQUEST, (lease) -> Stream.of(1)),
+						() -> methods.inTransaction(() -> Stream.of(1)),
+						() -> new LockedTransactionTemplate(locks, manager).execute(REQUEST, (status) -> Stream.of(1)));
+				for (Supplier<Object> call : calls) {
+					Supplier<Long> count = () -> ((Stream<?>) call.get()).count();
+					assertThat(locks.<Long, RuntimeException>execute(REQUEST, (lease) -> count.get())).isOne();
+					assertThat(new TransactionTemplate(manager).<Long>execute((status) -> count.get())).isOne();
+					assertRefused(() -> locks.execute("other", (lease) -> count.get()));
+					assertRefused(() -> locks.execute(REQUEST, (lease) -> call.get()));
+				}
+				assertRefused(() -> locks.execute(REQUEST,
+						(outer) -> locks.execute(REQUEST, (lease) -> Mono.fromSupplier(() -> 1)).block()));
+			});
+	}
+
+	@ParameterizedTest
+	@ValueSource(strings = { "unnamed", "LockTemplate" })
+	void resultOfATemplateCanBeDeclared(String name) {
+		Wallets.withDefaults()
+			.withPropertyValues("lock.intended.lazy-result=" + name)
+			.run((context) -> assertThat(context.getBean(LockTemplate.class)
+				.<Stream<Integer>, RuntimeException>execute("k", (lease) -> Stream.of(1))).containsExactly(1));
 	}
 
 	@Test

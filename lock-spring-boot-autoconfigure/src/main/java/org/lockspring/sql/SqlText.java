@@ -85,7 +85,7 @@ public enum SqlText {
 	/** The condition under which a row of {@code lock_fence} accepts a claim. */
 	FENCE_ACCEPTS(
 			"""
-					(1 = :sent OR lock_fence.namespace IN (:namespace, 'none')) AND (lock_fence.token < :token
+					(1 = :sent OR lock_fence.namespace IN (:namespace, 'none', 'memory')) AND (lock_fence.token < :token
 						OR (lock_fence.token = :token AND (1 = :anonymous OR lock_fence.owner IN (:text, :digest, :empty))))"""),
 
 	/** Claims a resource that has a row. */

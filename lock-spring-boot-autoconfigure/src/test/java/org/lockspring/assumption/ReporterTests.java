@@ -129,8 +129,8 @@ class ReporterTests {
 		this.failing.withPropertyValues("lock.on-mistake=warn", "lock.intended.lazy-result=*").run((context) -> {
 			try (LockTemplate locks = templateByHand()) {
 				assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(() -> returnStream(locks))
-					.withMessageContainingAll("it returns a lazy Stream",
-							"add 'LockTemplate' to lock.intended.lazy-result", "only beans follow the properties");
+					.withMessageContainingAll("it returns a lazy Stream", "add 'unnamed' to lock.intended.lazy-result",
+							"only beans follow the properties");
 			}
 		});
 	}
@@ -143,7 +143,7 @@ class ReporterTests {
 
 		application.run((context) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
 			.isThrownBy(() -> returnStream(context.getBean(LockTemplate.class)))
-			.withMessageEndingWith("add 'LockTemplate' to lock.intended.lazy-result"));
+			.withMessageEndingWith("add 'unnamed' to lock.intended.lazy-result"));
 		application.withPropertyValues(property)
 			.run((context) -> assertThat(returnStream(context.getBean(LockTemplate.class))).containsExactly("row"));
 	}

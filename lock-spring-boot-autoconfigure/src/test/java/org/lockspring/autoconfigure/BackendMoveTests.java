@@ -167,6 +167,17 @@ class BackendMoveTests {
 	}
 
 	@Test
+	void tokensOfATestInMemoryStopNeitherTheStartNorACall() {
+		ApplicationContextRunner test = this.withRedis.withPropertyValues("lock.efficiency.backend=memory",
+				"lock.correctness.backend=memory");
+		lock(test, LockMode.CORRECTNESS);
+		assertThat(new JdbcTemplate(this.database).queryForList("SELECT namespace FROM lock_fence", String.class))
+			.contains("memory");
+		lock(this.withRedis, LockMode.CORRECTNESS);
+		lock(test, LockMode.CORRECTNESS);
+	}
+
+	@Test
 	void locksThatStayAreNotReported() {
 		lock(this.withRedis, LockMode.CORRECTNESS);
 		assertThat(reports(this.withRedis)).isEmpty();

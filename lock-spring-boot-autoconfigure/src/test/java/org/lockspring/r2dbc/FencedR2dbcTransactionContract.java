@@ -252,13 +252,15 @@ abstract class FencedR2dbcTransactionContract extends GuardedResourceContract {
 	}
 
 	@Test
-	void tokensOfAnotherStoreAreNotCompared() {
-		this.guard.claim(NAME, new FencingToken(9, "a"));
+	void tokensOfAnotherStoreAreNotComparedUnlessTheyAreFromMemory() {
 		R2dbcFencingGuard moved = new R2dbcFencingGuard(this.connections, LockTables.DEFAULT, "etcd",
 				Duration.ofSeconds(5), Duration.ofDays(7));
+		this.guard.claim(NAME, new FencingToken(9, "a"));
+		moved.claim(NAME, new FencingToken(10, "b"));
+		moved.claim(NAME + "2", new FencingToken(9, "a"));
 		assertThatExceptionOfType(FencingTokenRegressionException.class)
-			.isThrownBy(() -> moved.claim(NAME, new FencingToken(1000, "b")))
-			.withMessageContaining("DELETE FROM lock_fence WHERE namespace = 'memory'");
+			.isThrownBy(() -> this.guard.claim(NAME + "2", new FencingToken(1000, "b")))
+			.withMessageContaining("DELETE FROM lock_fence WHERE namespace = 'etcd'");
 	}
 
 	@Test

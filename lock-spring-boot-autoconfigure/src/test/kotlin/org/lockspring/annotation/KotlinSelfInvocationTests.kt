@@ -5,6 +5,10 @@ import kotlinx.coroutines.yield
 import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.extension.ExtendWith
+import org.lockspring.LockRequest
+import org.lockspring.core.LockOperations
+import org.lockspring.kotlin.tryWithLock
+import org.lockspring.kotlin.withLock
 import org.springframework.boot.test.system.CapturedOutput
 import org.springframework.boot.test.system.OutputCaptureExtension
 
@@ -109,7 +113,15 @@ class KotlinSelfInvocationTests {
             pay(other); // bypasses
         }
 
-        private suspend fun helper(id: Long) {
+        open fun underATemplate(locks: LockOperations, id: Long) {
+			locks.withLock("order:$id") { ship(id) }
+			locks.tryWithLock(LockRequest.of("order:$id")) { ship(id) }
+			locks.withLock("customer:$id") {
+				ship(id); // bypasses
+			}
+		}
+
+		private suspend fun helper(id: Long) {
             yield()
             pay(id)
             yield()

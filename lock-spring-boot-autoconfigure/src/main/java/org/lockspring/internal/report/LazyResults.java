@@ -4,6 +4,7 @@ import java.lang.reflect.ParameterizedType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 import org.apache.commons.logging.Log;
@@ -48,16 +49,20 @@ public final class LazyResults {
 	 * Check the value that a critical section has produced, without waiting. A refused
 	 * value is closed, because nobody else can return the connection of a stream.
 	 * @param awaitsFutures whether the caller keeps the lock for unfinished futures
+	 * @param keepsLock whether the lock outlasts the call, and so covers lazy elements
 	 * @return those futures
 	 */
 	public static List<Object> checkValue(String caller, String key, @Nullable Object result, boolean awaitsFutures,
-			Reporter reporter) {
+			BooleanSupplier keepsLock, Reporter reporter) {
 		List<Object> futures = new ArrayList<>(0);
 		List<Unfinished> found = unfinished(result);
 		for (Unfinished part : found) {
 			Match match = part.match();
 			if (awaitsFutures && match.kind() == LazyKind.FUTURE) {
 				futures.add(part.value());
+				continue;
+			}
+			if (match.kind() == LazyKind.ELEMENTS && keepsLock.getAsBoolean()) {
 				continue;
 			}
 			try {

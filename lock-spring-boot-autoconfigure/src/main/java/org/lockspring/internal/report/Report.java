@@ -28,9 +28,12 @@ public record Report(Risk risk, boolean error, String subject, String problem, S
 
 	private static final Pattern END_OF_NAME = Pattern.compile("[(,]");
 
-	/** Create a report whose name is the first word of its subject. */
+	/**
+	 * Create a report that is named after its subject; a template's is {@code unnamed}.
+	 */
 	public Report(Risk risk, boolean error, String subject, String problem, String remedy) {
-		this(risk, error, subject, problem, remedy, namesOf(subject.split(" ", 2)[0]), "");
+		this(risk, error, subject, problem, remedy,
+				subject.equals("LockTemplate") ? List.of("unnamed", subject) : namesOf(subject.split(" ", 2)[0]), "");
 	}
 
 	/**

@@ -33,9 +33,10 @@ final class SelfCalls {
 	/** The methods of collections and streams that pass each element to a lambda. */
 	private static final Set<String> ITERATING = Set.of("forEach", "forEachOrdered", "map", "flatMap", "filter");
 
-	/** By name, because Reactor is optional. */
+	/** By name, because Reactor and Kotlin are optional. */
 	private static final Set<String> TEMPLATES = Set.of("org/lockspring/core/LockOperations",
-			"org/lockspring/core/LockTemplate", "org/lockspring/core/ReactiveLockTemplate");
+			"org/lockspring/core/LockTemplate", "org/lockspring/core/ReactiveLockTemplate",
+			"org/lockspring/kotlin/LockOperationsExtensionsKt");
 
 	private final BeanCode code;
 

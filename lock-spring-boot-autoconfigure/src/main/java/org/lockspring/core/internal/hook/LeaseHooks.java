@@ -79,6 +79,11 @@ public interface LeaseHooks extends LeaseParticipant {
 		leases.forEach(this::locked);
 	}
 
+	/** Return whether the 'transaction' backend has joined its caller's transaction. */
+	default boolean hasJoinedCaller() {
+		return false;
+	}
+
 	/** Called before the thread enters a lease again that a participant keeps for it. */
 	default void reentering(ManagedLease lease, Admission admission) {
 	}

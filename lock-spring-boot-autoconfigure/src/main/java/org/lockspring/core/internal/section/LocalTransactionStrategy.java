@@ -37,7 +37,8 @@ public record LocalTransactionStrategy(LeaseStrategy leases, LocalTransactions t
 		MethodCallback<T, E> call = (callback instanceof MethodCallback<T, E> method) ? method : null;
 		try {
 			return this.transactions.run((call != null) ? call.method() : null, (call != null) ? call.type() : null,
-					() -> this.leases.resultCheck().requireComplete(callback.doWithLock(lease), request));
+					() -> ResultCheck.inside(lease, this.leases.reporter())
+						.requireComplete(callback.doWithLock(lease), request));
 		}
 		catch (Throwable ex) {
 			throw (E) ex;

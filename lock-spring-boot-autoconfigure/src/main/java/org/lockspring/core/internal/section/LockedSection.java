@@ -105,6 +105,12 @@ public final class LockedSection {
 		return this.entering;
 	}
 
+	/** Return whether this thread keeps all the locks, now that it has unbound them. */
+	boolean isKeptByCaller() {
+		return this.leases.isEmpty() ? CurrentLock.isHeld(this.lease.key()) : this.leases.stream()
+			.allMatch((held) -> CurrentLock.isHeld(held.key()) || held.turns().ofThisThread() > 0);
+	}
+
 	boolean isLeft() {
 		return this.left.get();
 	}

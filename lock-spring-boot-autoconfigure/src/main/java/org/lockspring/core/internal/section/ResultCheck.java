@@ -1,6 +1,7 @@
 package org.lockspring.core.internal.section;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.LockLease;
@@ -14,12 +15,22 @@ import org.lockspring.internal.report.Reporter;
 /**
  * Refuses the result of a critical section if its work would outlive the lock. Code that
  * begins a transaction inside the lock checks there too, so that nothing is committed.
+ *
+ * @param keepsLock whether an outer call or the caller's transaction keeps the lock
  */
-public record ResultCheck(Reporter reporter) {
+public record ResultCheck(Reporter reporter, BooleanSupplier keepsLock) {
+
+	/**
+	 * Return the early check of code that runs under a lease. In doubt, it leaves lazy
+	 * elements to the check at the end of the critical section.
+	 */
+	public static ResultCheck inside(@Nullable LockLease lease, Reporter reporter) {
+		return new ResultCheck(reporter, () -> !(lease instanceof HeldLease held) || held.hasOtherUsers());
+	}
 
 	/** As {@link #check}, for code that has only the lease of its callback. */
 	public static <T extends @Nullable Object> T under(LockLease lease, T result, LockRequest request) {
-		return (lease instanceof HeldLease held) ? new ResultCheck(held.reporter()).check(result, request) : result;
+		return (lease instanceof HeldLease held) ? inside(held, held.reporter()).check(result, request) : result;
 	}
 
 	/** Check a result whose lock can wait for futures. */
@@ -41,8 +52,8 @@ public record ResultCheck(Reporter reporter) {
 
 	private List<Object> inspect(@Nullable Object result, LockRequest request, boolean awaitsFutures) {
 		// The lock of a submission protects no data
-		return (result == null || SubmissionRequests.contains(request)) ? List.of()
-				: LazyResults.checkValue(TokenUse.origin(request), request.key(), result, awaitsFutures, this.reporter);
+		return (result == null || SubmissionRequests.contains(request)) ? List.of() : LazyResults
+			.checkValue(TokenUse.origin(request), request.key(), result, awaitsFutures, this.keepsLock, this.reporter);
 	}
 
 }

@@ -34,6 +34,7 @@ import org.lockspring.core.internal.queue.LockStateMachine;
 import org.lockspring.fencing.FencingToken;
 import org.lockspring.fencing.internal.TransactionConflict;
 import org.lockspring.internal.ClaimTimeout;
+import org.lockspring.internal.report.Reporter;
 
 /**
  * Runs critical sections whose locks belong to a transaction. There is no lease to renew
@@ -64,7 +65,7 @@ public final class TransactionSections {
 	 */
 	@SuppressWarnings("unchecked") // the callback throws nothing but E
 	public <T extends @Nullable Object, E extends Throwable> T execute(List<LockRequest> requests,
-			LockCallback<T, E> callback, ResultCheck results, Runnable begun) throws E {
+			LockCallback<T, E> callback, Reporter reporter, Runnable begun) throws E {
 		SortedMap<String, LockRequest> missing = new TreeMap<>();
 		requests.forEach((request) -> missing.put(this.names.of(request.key()),
 				UnlimitedWaits.limit(this.settings.complete(request), () -> BusyAdvice.keptBy(this.participants))));
@@ -82,8 +83,10 @@ public final class TransactionSections {
 			if (held != null && missing.isEmpty()) {
 				begun.run();
 				// The section around this one may wait for a future
-				return results.check(callback.doWithLock(held), requests.get(0));
+				return new ResultCheck(reporter, () -> true).check(callback.doWithLock(held), requests.get(0));
 			}
+			ResultCheck results = new ResultCheck(reporter,
+					() -> this.participants.stream().anyMatch(LeaseHooks::hasJoinedCaller));
 			return acquire(missing, callback, (result) -> results.requireComplete(result, requests.get(0)), begun);
 		}
 		catch (Throwable ex) {

@@ -28,13 +28,13 @@ public record TransactionStrategy(Sections sections, DefaultWaits waits, LeaseSt
 		List<LockRequest> inner = this.waits.apply(inMode(requests, LockMode.CORRECTNESS), callback);
 		inner.forEach((request) -> this.sections.prepare(request, Admission.PLAIN));
 		if (outer.isEmpty()) {
-			return this.transactions.execute(inner, callback, this.leases.resultCheck(), () -> {
+			return this.transactions.execute(inner, callback, this.leases.reporter(), () -> {
 			});
 		}
 		LockedSection section = this.leases.open(outer, callback);
 		return this.leases.results(section, outer)
 			.leaveAfterValue(section
-				.call((lease) -> this.transactions.execute(inner, callback, this.leases.resultCheck(), section::use)));
+				.call((lease) -> this.transactions.execute(inner, callback, this.leases.reporter(), section::use)));
 	}
 
 	private static List<LockRequest> inMode(List<LockRequest> requests, LockMode mode) {

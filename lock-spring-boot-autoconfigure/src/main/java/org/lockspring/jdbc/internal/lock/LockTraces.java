@@ -64,29 +64,30 @@ public final class LockTraces {
 	 * @return whether it has one
 	 */
 	public boolean hasEntries(String prefix) {
-		return !first(1, "lock_entry", "name", "name", prefix).isEmpty();
+		return !first(1, "lock_entry", "name", "name", "", prefix).isEmpty();
 	}
 
 	/**
-	 * Return where the tokens in {@code lock_fence} come from.
+	 * Return where the tokens in {@code lock_fence} come from. Those from memory are left
+	 * out, because tests have issued them.
 	 * @param prefix what the full names of the locks begin with
 	 * @return the origins in the first 100 rows, usually the names of backends
 	 */
 	public Set<String> tokenOrigins(String prefix) {
-		return first(FENCE_ROWS, "lock_fence", "resource", "namespace", prefix).stream()
+		return first(FENCE_ROWS, "lock_fence", "resource", "namespace", " AND namespace <> 'memory'", prefix).stream()
 			.map((row) -> row.text(0))
 			.collect(Collectors.toSet());
 	}
 
-	private List<SqlRow> first(int rows, String table, String key, String column, String prefix) {
+	private List<SqlRow> first(int rows, String table, String key, String column, String condition, String prefix) {
 		String name = this.session.database().tables().rename(table);
 		if (!this.session.withConnection((connection) -> TableLookup.exists(connection, name))) {
 			return List.of();
 		}
 		Map<String, Object> range = SqlKey.range(prefix);
 		range.put("rows", rows);
-		return this.session.query("SELECT %s FROM %s WHERE %3$s >= :first AND %3$s < :end ORDER BY %3$s {limit}"
-			.formatted(column, table, key), range);
+		return this.session.query("SELECT %s FROM %s WHERE %3$s >= :first AND %3$s < :end%4$s ORDER BY %3$s {limit}"
+			.formatted(column, table, key, condition), range);
 	}
 
 }
