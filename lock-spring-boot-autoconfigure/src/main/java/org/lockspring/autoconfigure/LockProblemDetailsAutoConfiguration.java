@@ -29,6 +29,7 @@ import org.springframework.http.codec.ServerCodecConfigurer;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.server.WebExceptionHandler;
 import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.handler.MappedInterceptor;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseEntityExceptionHandler;
 
 /**
@@ -87,9 +88,10 @@ public final class LockProblemDetailsAutoConfiguration implements AopInfrastruct
 					rules(beanFactory, ResponseEntityExceptionHandler.class));
 		}
 
+		/** Every handler mapping finds this bean, even if it ignores configurers. */
 		@Bean
-		RequestCommitsInterceptor distributedLockRequestCommitsInterceptor() {
-			return new RequestCommitsInterceptor();
+		MappedInterceptor distributedLockRequestCommitsInterceptor() {
+			return new MappedInterceptor(null, new RequestCommitsInterceptor());
 		}
 
 		@Bean

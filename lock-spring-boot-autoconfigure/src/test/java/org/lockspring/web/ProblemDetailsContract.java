@@ -113,7 +113,7 @@ abstract class ProblemDetailsContract {
 			assertThat(client.post("/later/outage").status()).isEqualTo(500);
 			assertThat(client.post("/now/busy").status()).isEqualTo(409);
 		});
-		assertStatus(List.of(enabled()), List.of(JdbcDataSource.class), "outage", 503);
+		assertStatus(List.of(enabled()), List.of(JdbcDataSource.class), "outage", 500);
 	}
 
 	@Test

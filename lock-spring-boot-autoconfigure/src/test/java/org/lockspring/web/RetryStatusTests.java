@@ -7,6 +7,8 @@ import java.util.function.BiConsumer;
 import jakarta.servlet.ServletException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.annotation.DistributedLock;
@@ -19,6 +21,7 @@ import org.lockspring.core.LockTemplate;
 import org.lockspring.memory.LockFaults;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.http.converter.autoconfigure.HttpMessageConvertersAutoConfiguration;
 import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
 import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
@@ -27,6 +30,7 @@ import org.springframework.boot.jdbc.autoconfigure.JdbcTemplateAutoConfiguration
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.boot.transaction.autoconfigure.TransactionAutoConfiguration;
 import org.springframework.boot.webmvc.autoconfigure.WebMvcAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
@@ -37,6 +41,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurationSupport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -70,13 +75,16 @@ class RetryStatusTests {
 		});
 	}
 
-	@Test
-	void aCommitAlsoCountsWithProblemDetails() {
+	@ParameterizedTest
+	@ValueSource(strings = { "spring.mvc.problemdetails.enabled=true", "own-mvc=true" })
+	void aCommitAlsoCountsWithProblemDetailsOrAnOwnConfiguration(String property) {
 		run((mvc, faults) -> {
 			faults.makeUnavailable();
 			assertThat(status(mvc, "/after/commit")).isEqualTo(500);
+			assertThat(status(mvc, "/after/auto-commit")).isEqualTo(500);
+			assertThat(status(mvc, "/elsewhere")).isEqualTo(500);
 			assertThat(status(mvc, "/after/nothing")).isEqualTo(503);
-		}, "spring.mvc.problemdetails.enabled=true");
+		}, property);
 	}
 
 	@Test
@@ -98,7 +106,7 @@ class RetryStatusTests {
 							LockProblemDetailsAutoConfiguration.class, MemoryLockFaultsAutoConfiguration.class))
 			.withPropertyValues("lock.efficiency.backend=memory", "lock.correctness.backend=memory")
 			.withPropertyValues(properties)
-			.withUserConfiguration(Wallets.class)
+			.withUserConfiguration(Wallets.class, OwnMvc.class)
 			.run((context) -> {
 				context.getBean(JdbcTemplate.class).execute("CREATE TABLE audit (id INT)");
 				test.accept(MockMvcBuilders.webAppContextSetup(context).build(), context.getBean(LockFaults.class));
@@ -115,6 +123,12 @@ class RetryStatusTests {
 		catch (Exception ex) {
 			throw new IllegalStateException(ex);
 		}
+	}
+
+	@Configuration(proxyBeanMethods = false)
+	@ConditionalOnProperty("own-mvc")
+	static class OwnMvc extends WebMvcConfigurationSupport {
+
 	}
 
 	@RestController

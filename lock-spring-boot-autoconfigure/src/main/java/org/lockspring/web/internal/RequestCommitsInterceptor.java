@@ -6,23 +6,13 @@ import jakarta.servlet.http.HttpServletResponse;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.internal.RequestCommits;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
-import org.springframework.core.Ordered;
 import org.springframework.web.servlet.AsyncHandlerInterceptor;
-import org.springframework.web.servlet.config.annotation.InterceptorRegistry;
-import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 /**
  * Follows the commits of a request in Spring MVC. It is no filter, because filters keep
  * sessions in transactions, which a repeated request does not harm.
  */
-public final class RequestCommitsInterceptor
-		implements AsyncHandlerInterceptor, WebMvcConfigurer, AopInfrastructureBean {
-
-	@Override
-	public void addInterceptors(InterceptorRegistry registry) {
-		registry.addInterceptor(this).order(Ordered.HIGHEST_PRECEDENCE);
-	}
+public final class RequestCommitsInterceptor implements AsyncHandlerInterceptor {
 
 	@Override
 	public boolean preHandle(HttpServletRequest request, HttpServletResponse response, Object handler) {

@@ -15,8 +15,7 @@ import org.lockspring.internal.RequestCommits.Finding;
 public record ResponseRules(boolean problemDetails, BooleanSupplier hasDatabase, BooleanSupplier hasUnseenDatabase) {
 
 	/**
-	 * Return whether a request may get status 503, after which some clients repeat it. If
-	 * its commits are unknown, an application with problem details has asked for that.
+	 * Return whether a request may get status 503, after which some clients repeat it.
 	 * @param onThisThread whether the handler has failed on the calling thread
 	 */
 	boolean allowsRetry(boolean onThisThread) {
@@ -24,9 +23,8 @@ public record ResponseRules(boolean problemDetails, BooleanSupplier hasDatabase,
 		if (finding == Finding.SOMETHING) {
 			return false;
 		}
-		return this.problemDetails || ((finding != null && onThisThread)
-				? finding == Finding.NOTHING && !this.hasUnseenDatabase.getAsBoolean()
-				: !this.hasDatabase.getAsBoolean());
+		return (finding != null && onThisThread) ? finding == Finding.NOTHING && !this.hasUnseenDatabase.getAsBoolean()
+				: !this.hasDatabase.getAsBoolean();
 	}
 
 }
