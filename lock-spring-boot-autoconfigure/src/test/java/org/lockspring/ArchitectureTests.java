@@ -42,8 +42,6 @@ import org.apache.commons.logging.Log;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.lockspring.internal.LibraryTimer;
-import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.annotation.Value;
@@ -138,12 +136,12 @@ class ArchitectureTests {
 			"LeaderElection#revoke", "LeaseObservers#call", "ListenerGuard#abandon", "ListenerGuard#committed",
 			"ListenerGuard#pause", "LockCoordinator#reportHold", "LockCoordinator#reportStop",
 			"LockCoordinator#reportWait", "LockMongoAutoConfiguration#distributedLockMongoFenceInitializer",
-			"LockProblems#log", "LockR2dbcAutoConfiguration#reportIfUnusable", "LockTimer#run",
-			"LockedSection#leaveQuietly", "LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers",
-			"LostTransactions#close", "MissedPeriods#log", "NamedReleases#release", "OutageLog#failed",
-			"OversizedHeader#warn", "RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow",
-			"SpareConnection#use", "TakenTick#follow", "Takeover#terminate", "TableCleanup#run",
-			"TransactionClaims#notRestored", "TransactionFence#acquired", "TransactionFence#fence");
+			"LockProblems#log", "R2dbcStartCheck#reportIfUnusable", "LockTimer#run", "LockedSection#leaveQuietly",
+			"LocksEndpoint#release", "LossLog#lost", "LostCounterRepair#recovers", "LostTransactions#close",
+			"MissedPeriods#log", "NamedReleases#release", "OutageLog#failed", "OversizedHeader#warn",
+			"RedlockNodes#refusal", "RedlockNodes#report", "RunOutcomes#writeNow", "SpareConnection#use",
+			"TakenTick#follow", "Takeover#terminate", "TableCleanup#run", "TransactionClaims#notRestored",
+			"TransactionFence#acquired", "TransactionFence#fence");
 
 	@ArchTest
 	static final ArchTests layout = ArchTests.in(LayoutRules.class);

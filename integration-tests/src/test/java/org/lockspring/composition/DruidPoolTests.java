@@ -66,7 +66,7 @@ class DruidPoolTests {
 			}
 
 		}));
-		application().run(this::assertLocksInTheNorth);
+		application().withPropertyValues("lock.intended.shared-pool=jdbc").run(this::assertLocksInTheNorth);
 	}
 
 	private void assertLocksInTheNorth(BeanFactory context) {

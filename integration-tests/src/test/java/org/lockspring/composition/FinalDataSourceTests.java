@@ -80,10 +80,13 @@ class FinalDataSourceTests {
 		pool.setJdbcUrl(database.getUrl());
 		pool.setUser(database.getUsername());
 		pool.setPassword(database.getPassword());
-		this.runner.withBean(DataSource.class, () -> pool).withBean(Annotated.class).run((context) -> {
-			assertStaleWriteIsRefused(context);
-			assertThat(context.getBean(PooledDataSource.class).getNumConnectionsDefaultUser()).isPositive();
-		});
+		this.runner.withBean(DataSource.class, () -> pool)
+			.withBean(Annotated.class)
+			.withPropertyValues("lock.intended.shared-pool=jdbc")
+			.run((context) -> {
+				assertStaleWriteIsRefused(context);
+				assertThat(context.getBean(PooledDataSource.class).getNumConnectionsDefaultUser()).isPositive();
+			});
 		assertThatException().isThrownBy(pool::getConnection).withMessageContaining("has been closed");
 	}
 

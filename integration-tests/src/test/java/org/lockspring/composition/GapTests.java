@@ -2,6 +2,7 @@ package org.lockspring.composition;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 import javax.sql.DataSource;
@@ -114,24 +115,33 @@ class GapTests {
 	}
 
 	@Test
-	void transactionThatReadsItsTokenMayFenceByHand() {
-		withSecondDatabase().run((context) -> {
-			context.getBean(Wallets.class)
-				.withoutTransaction(() -> inSecondDatabase(context, () -> new JdbcTemplate(this.second)
-					.update("UPDATE wallet SET balance = 0 WHERE 0 < ?", CurrentLock.fencingToken().value())));
-			assertThat(secondBalance()).isZero();
-			assertSuspected(context, "no fencing guard watches");
-		});
+	void transactionThatFencesByHandHasToDeclareThat() {
+		Consumer<BeanFactory> fenceByHand = (context) -> context.getBean(Wallets.class)
+			.withoutTransaction(() -> inSecondDatabase(context, () -> new JdbcTemplate(this.second)
+				.update("UPDATE wallet SET balance = 0 WHERE 0 < ?", CurrentLock.fencingToken().value())));
+		withSecondDatabase()
+			.run((context) -> assertRefused(() -> fenceByHand.accept(context), "no fencing guard watches"));
+		assertThat(secondBalance()).isEqualTo(100);
+		withSecondDatabase().withPropertyValues("lock.intended.unguarded-transaction=Wallets#withoutTransaction")
+			.run(fenceByHand::accept);
+		assertThat(secondBalance()).isZero();
 	}
 
 	@Test
-	void applicationWithoutAGuardMayFenceByHand() {
-		failing("memory").withPropertyValues("lock.fencing.jdbc.enabled=false").run((context) -> {
+	void applicationWithoutAGuardHasToDeclareThatItFencesByHand() {
+		ApplicationContextRunner unguarded = failing("memory").withPropertyValues("lock.fencing.jdbc.enabled=false");
+		unguarded.run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			assertSuspected(context, "nothing checks their fencing tokens");
+			assertRefused(() -> wallets.inTransaction(() -> wallets.add(1, CurrentLock::fencingToken)),
+					"no fencing guard watches");
+			assertThat(wallets.balance()).isEqualTo(100);
+		});
+		unguarded.withPropertyValues("lock.intended.no-guard=Wallets#*").run((context) -> {
 			Wallets wallets = context.getBean(Wallets.class);
 			wallets.inTransaction(() -> wallets.add(1, CurrentLock::fencingToken));
-			assertSuspected(context, "nothing checks their fencing tokens");
-			assertRefused(() -> wallets.inTransaction(() -> wallets.add(1)), "no fencing guard watches");
 			assertThat(wallets.balance()).isEqualTo(101);
+			assertThat(Wallets.reports(context)).isEmpty();
 		});
 	}
 

@@ -67,7 +67,7 @@ final class ReactiveInstance implements AutoCloseable {
 		this.client = DatabaseClient.create(this.pool);
 		TestPropertyValues
 			.of(LongTtl.PROPERTY, "lock.namespace=app", "lock.correctness.backend=memory",
-					"lock.efficiency.backend=memory")
+					"lock.efficiency.backend=memory", "lock.intended.unused-token=ReactiveInstance.Methods#facade")
 			.and(properties)
 			.applyTo(this.context);
 		this.context.registerBean(ConnectionFactory.class, () -> this.pool);

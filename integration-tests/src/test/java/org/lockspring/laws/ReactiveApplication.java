@@ -79,7 +79,8 @@ final class ReactiveApplication implements AutoCloseable {
 			beans.registerBean(ConnectionFactory.class, () -> this.pool);
 			beans.register(Sections.class, SuspendingSections.class);
 		}, configurations, "spring.data.redis.port=" + RedisServer.shared().port(), "lock.correctness.backend=" + name,
-				"lock.efficiency.backend=" + name, "lock.enabled=" + (backend != Backend.DISABLED));
+				"lock.efficiency.backend=" + name, "lock.intended.unused-token=*Sections#*",
+				"lock.enabled=" + (backend != Backend.DISABLED));
 		LockBackends backends = this.context.getBean(LockBackends.class);
 		this.store = backends.correctness();
 		ConnectionPool others = database.pool(2, false);

@@ -31,12 +31,12 @@ import static org.mockito.Mockito.mock;
 class UnprotectedListenerTests {
 
 	@Test
-	void errorHandlerOfALockedListenerIsReportedUnlessItIsIntended() {
+	void errorHandlerOfALockedListenerIsRefusedUnlessItIsIntended() {
 		try (Shop shop = new Shop()) {
-			String reports = ListenerContract.reports(shop.start("", List.of(Listeners.class, Handlers.class),
-					"lock.correctness.backend=jdbc", "lock.intended.unprotected-listener=*#declared"));
-			assertThat(reports).contains("its errorHandler", "#kafka", "#repeated", "#ofTheClass")
-				.doesNotContain("#declared", "#unlocked", "#manual");
+			assertThatException()
+				.isThrownBy(() -> shop.start("", List.of(Listeners.class, Handlers.class), "lock.on-mistake=fail",
+						"lock.correctness.backend=jdbc", "lock.intended.unprotected-listener=*#declared"))
+				.withMessageContainingAll("3 mistakes", "its errorHandler", "#kafka", "#repeated", "#ofTheClass");
 		}
 	}
 
@@ -44,7 +44,8 @@ class UnprotectedListenerTests {
 	void manualAcknowledgmentThatNoGuardSeesIsReported() {
 		try (Shop shop = new Shop()) {
 			ConfigurableApplicationContext instance = shop.start("", List.of(Listeners.class),
-					"lock.correctness.backend=jdbc");
+					"lock.correctness.backend=jdbc",
+					"lock.intended.unprotected-listener=*#kafka,*#repeated,*#declared");
 			instance.getBean(Listeners.class).manual(mock(Acknowledgment.class));
 			assertThat(ListenerContract.reports(instance)).contains("#manual", "the delivery after a nack is skipped");
 		}
@@ -71,10 +72,9 @@ class UnprotectedListenerTests {
 	}
 
 	@Test
-	void listenerStartsIfItIsCorrectedOrMayKeepItsMessageOrDoesNotWantIt() {
+	void listenerStartsIfItIsCorrectedOrDoesNotWantIt() {
 		try (Shop shop = new Shop()) {
 			assertThat(ListenerContract.reports(shop.startWithDefaults("", List.of(Accepted.class))))
-				.contains("#handled(): its result is asynchronous")
 				.doesNotContain("#corrected", "#skipping");
 		}
 	}
@@ -135,12 +135,6 @@ class UnprotectedListenerTests {
 		@DistributedLock("orders")
 		public void corrected() {
 			CompletableFuture.allOf().join();
-		}
-
-		@KafkaListener(topics = "orders", errorHandler = "republishing")
-		@DistributedLock("orders")
-		public CompletableFuture<Void> handled() {
-			return CompletableFuture.allOf();
 		}
 
 		@Async

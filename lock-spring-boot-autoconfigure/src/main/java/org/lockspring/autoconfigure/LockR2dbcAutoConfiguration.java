@@ -1,32 +1,18 @@
 package org.lockspring.autoconfigure;
 
-import java.util.List;
-import java.util.stream.Stream;
-
 import io.r2dbc.spi.ConnectionFactory;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
-import org.lockspring.LockMode;
-import org.lockspring.LockRequest;
-import org.lockspring.LockUnavailableException;
 import org.lockspring.autoconfigure.internal.LockProperties;
-import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnSwitch;
 import org.lockspring.autoconfigure.internal.jdbc.LockTablesConfiguration;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.core.LockBackends;
-import org.lockspring.fencing.FencingGuard;
-import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
-import org.lockspring.internal.report.Risk;
-import org.lockspring.internal.report.StartCheck;
 import org.lockspring.jdbc.JdbcFencingGuard;
 import org.lockspring.r2dbc.FencedR2dbcTransactionManager;
 import org.lockspring.r2dbc.R2dbcFencingGuard;
 import org.lockspring.r2dbc.internal.R2dbcLeaseParticipant;
 import org.lockspring.sql.LockTables;
-import reactor.core.scheduler.Schedulers;
 
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -42,9 +28,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
-import org.springframework.transaction.TransactionManager;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -66,8 +52,6 @@ import org.springframework.util.ClassUtils;
 @Import(ReporterConfiguration.class)
 public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 
-	private static final Log logger = LogFactory.getLog(LockR2dbcAutoConfiguration.class);
-
 	@Bean
 	@ConditionalOnMissingBean
 	R2dbcLeaseParticipant distributedLockR2dbcLeaseParticipant(LockProperties properties,
@@ -81,37 +65,9 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	@Bean
 	@ConditionalOnLocksEnabled
 	@ConditionalOnSwitch(name = "lock.fencing.r2dbc.enabled", matchIfMissing = true)
-	StartCheck distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory,
-			ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
-		return (mistakes) -> definitions.ifAvailable((locked) -> {
-			List<String> methods = Stream
-				.concat(locked.requests(LockMode.CORRECTNESS).stream().map(LockRequest::caller),
-						locked.fencedMethods().stream())
-				.distinct()
-				.toList();
-			if (!methods.isEmpty()) {
-				reportUnfenced(beanFactory, methods, reporter);
-				mistakes.ifNone(() -> beanFactory.getBeanProvider(R2dbcFencingGuard.class)
-					.stream()
-					.filter(R2dbcFencingGuard::supportsProbe)
-					.forEach((guard) -> reportIfUnusable(guard, methods)));
-			}
-		});
-	}
-
-	/** Ask in the background, because the database may not answer. */
-	private static void reportIfUnusable(R2dbcFencingGuard guard, List<String> methods) {
-		guard.verify()
-			.subscribeOn(Schedulers.boundedElastic())
-			.publishOn(Schedulers.boundedElastic())
-			.subscribe(null, (ex) -> {
-				if (ex instanceof LockUnavailableException unavailable && unavailable.isRetryable()) {
-					logger.debug("The R2DBC database does not respond", ex);
-				}
-				else {
-					logger.error("Every call of %s will fail. %s".formatted(methods, ex.getMessage()));
-				}
-			});
+	R2dbcStartCheck distributedLockReactiveTransactionCheck(ListableBeanFactory beanFactory, Environment environment,
+			Reporter reporter) {
+		return new R2dbcStartCheck(beanFactory, environment, reporter);
 	}
 
 	/**
@@ -122,25 +78,6 @@ public final class LockR2dbcAutoConfiguration implements AopInfrastructureBean {
 	 */
 	@ConfigurationProperties("lock.fencing.r2dbc")
 	record GuardProperties(@DefaultValue("true") boolean enabled) implements AopInfrastructureBean {
-	}
-
-	private static void reportUnfenced(ListableBeanFactory beanFactory, List<String> methods, Reporter reporter) {
-		// Otherwise, the methods may use another manager, or another guard
-		boolean alone = beanFactory.getBeanNamesForType(TransactionManager.class).length == 1
-				&& beanFactory.getBeanProvider(FencingGuard.class)
-					.stream()
-					.allMatch(R2dbcFencingGuard.class::isInstance);
-		beanFactory.getBeansOfType(ReactiveTransactionManager.class).forEach((name, manager) -> {
-			if (!(manager instanceof FencedR2dbcTransactionManager)) {
-				reporter.report(new Report(Risk.UNFENCED_REACTIVE_MANAGER,
-						alone && manager instanceof R2dbcTransactionManager, methods.toString(),
-						("these methods use locks with mode = CORRECTNESS, and the transactions of bean '%s' are "
-								+ "not fenced: a holder that has stalled can still write there")
-							.formatted(name),
-						"If it is for R2DBC, let it extend FencedR2dbcTransactionManager")
-					.named(name));
-			}
-		});
 	}
 
 	@Configuration(proxyBeanMethods = false)

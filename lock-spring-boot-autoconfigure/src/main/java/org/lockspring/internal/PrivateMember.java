@@ -102,6 +102,8 @@ public enum PrivateMember {
 	LETTUCE_PROVIDER("org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory$SharedConnection",
 			"connectionProvider"),
 
+	ASYNCHRONOUS_CACHE_WRITES("org.springframework.data.redis.cache.DefaultRedisCacheWriter", "writeAsynchronously()"),
+
 	EXECUTOR_WAITS("org.springframework.scheduling.concurrent.ExecutorConfigurationSupport",
 			"waitForTasksToCompleteOnShutdown"),
 

@@ -90,23 +90,18 @@ public final class SqlDatabase {
 	 * Return what to do about missing tables, beginning with the fix that applies to this
 	 * application.
 	 * @param tables any of {@code lock}, {@code fence} and {@code run}
-	 * @param initializable whether {@code lock.tables.initialize} creates them, which it
-	 * does not over R2DBC
 	 * @return two paragraphs without the last period
 	 */
-	public String creationRemedy(List<String> tables, boolean initializable) {
+	public String creationRemedy(List<String> tables) {
 		// PostgreSQL and Oracle hide a table from a user without rights
-		return howToCreate(tables, initializable) + "\n\nIf a table already exists, "
+		return howToCreate(tables) + "\n\nIf a table already exists, "
 				+ (this.tables.tools().schema().isEmpty() ? "set lock.tables.schema to its schema, or " : "")
 				+ "check that the database's user may use it and its schema";
 	}
 
-	private String howToCreate(List<String> missing, boolean initializable) {
+	private String howToCreate(List<String> missing) {
 		String statements = missing.stream().map(this::createStatement).collect(Collectors.joining(";\n", "\n", ";"));
 		Optional<String> migration = this.tables.tools().advice();
-		if (!initializable) {
-			return migration.orElse("Run:" + statements);
-		}
 		for (String table : missing) {
 			String refusal = this.tables.creationFailure(table);
 			if (refusal != null) {

@@ -48,7 +48,9 @@ class DistributedLockTests {
 	@BeforeEach
 	void start() {
 		this.context = new AnnotationConfigApplicationContext();
-		TestPropertyValues.of("lock.intended.call-on-this=DistributedLockTests.Jobs#asserting").applyTo(this.context);
+		TestPropertyValues
+			.of("lock.intended.call-on-this=DistributedLockTests.Jobs#asserting", "lock.intended.no-guard=*")
+			.applyTo(this.context);
 		this.context.register(RecordingBackend.class, Jobs.class, Other.class);
 		this.context.register(LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class);
 		this.context.refresh();

@@ -29,6 +29,7 @@ import org.lockspring.LockKeyException;
 import org.lockspring.LockNotAcquiredException;
 import org.lockspring.autoconfigure.internal.annotation.DistributedLockBeanPostProcessor;
 import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
+import org.lockspring.autoconfigure.internal.check.StartChecks;
 import org.lockspring.internal.report.Reporter;
 
 import org.springframework.context.annotation.AdviceMode;
@@ -97,7 +98,7 @@ class LockKeyUseTests {
 	@Test
 	void unknownPlaceholderStopsTheApplication() {
 		Locks.application(Configured.class).run((context) -> {
-			assertThat(Locks.refusal(context).getSubject()).startsWith("LockKeyUseTests.Configured#").endsWith(" key");
+			assertThat(Locks.refusal(context)).hasMessageFindingMatch("LockKeyUseTests.Configured#\\S+ key: ");
 			assertThat(Locks.refusal(context)).hasMessageContaining("${app.");
 		});
 	}
@@ -111,6 +112,7 @@ class LockKeyUseTests {
 			context.registerBean(DistributedLockBeanPostProcessor.class,
 					() -> new DistributedLockBeanPostProcessor(AdviceMode.PROXY, reporter));
 			context.registerBean(LockDefinitionValidator.class);
+			context.registerBean(StartChecks.class, context.getBeanFactory());
 			assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(context::refresh)
 				.withMessageContaining("${app.");
 		}

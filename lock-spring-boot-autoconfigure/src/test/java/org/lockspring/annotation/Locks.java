@@ -33,7 +33,8 @@ public final class Locks {
 			.withConfiguration(
 					AutoConfigurations.of(AopAutoConfiguration.class, PropertyPlaceholderAutoConfiguration.class,
 							LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class))
-			.withBean(RecordingBackend.class);
+			.withBean(RecordingBackend.class)
+			.withPropertyValues("lock.intended.no-guard=*");
 		return runner.withUserConfiguration(beans);
 	}
 

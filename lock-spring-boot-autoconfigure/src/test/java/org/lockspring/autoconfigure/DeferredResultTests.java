@@ -86,7 +86,8 @@ class DeferredResultTests {
 	private final ApplicationContextRunner runner = new ApplicationContextRunner()
 		.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class, TaskExecutionAutoConfiguration.class,
 				LockAutoConfiguration.class, LockAnnotationAutoConfiguration.class))
-		.withPropertyValues("spring.data.redis.port=" + redis.port(), "lock.namespace=app", LongTtl.PROPERTY);
+		.withPropertyValues("spring.data.redis.port=" + redis.port(), "lock.namespace=app", LongTtl.PROPERTY,
+				"lock.intended.no-guard=*");
 
 	/** What bodies show; the beans themselves are behind proxies. */
 	private static Probe probe = new Probe();

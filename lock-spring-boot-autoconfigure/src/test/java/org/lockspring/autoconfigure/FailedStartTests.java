@@ -32,9 +32,9 @@ class FailedStartTests {
 	@CsvSource(delimiter = '|', quoteCharacter = '^', textBlock = """
 			lock.tables.initialize=never        | Set lock.tables.initialize=always
 			lock.limits.max-keys=0              | Set it to at least 1
-			lock.leader.check-listeners=false   | In place of 'false'
+			lock.tll=5s                         | Write lock.ttl
 			lock.ttl=30000                      | for milliseconds
-			lock.assumptions.interval=-1s       | Set it to a positive duration
+			lock.assumptions.interval=-1s       | write a larger value
 			lock.efficiency.backend=etcd        | Set lock.etcd.endpoints
 			lock.efficiency.backend=transaction | Set it to 'jdbc'
 			lock.fencing.jdbc.enabled=false     | Remove lock.fencing.jdbc.enabled=false

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockRequest;
 import org.lockspring.core.LockTemplate;
@@ -34,6 +35,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 @Tag("extended")
 @UsesServer("h2")
@@ -43,22 +45,30 @@ class JpaProviderCheckTests {
 	private static final String WARNING = "uses the JPA provider";
 
 	@ParameterizedTest
-	@CsvSource({ "eclipselink.cache.shared.default, true, false, true",
-			"eclipselink.cache.shared.default, false, false, false",
-			"jakarta.persistence.sharedCache.mode, NONE, false, false",
-			"jakarta.persistence.sharedCache.mode, NONE, true, true" })
-	void otherProviderIsReportedIfALockCanMeetAStaleEntity(String setting, String value, boolean open, boolean reported,
-			CapturedOutput output) {
+	@CsvSource({ "eclipselink.cache.shared.default, true, true", "eclipselink.cache.shared.default, false, false",
+			"jakarta.persistence.sharedCache.mode, NONE, false" })
+	void sharedCacheOfAnotherProviderIsAWarning(String setting, String value, boolean reported, CapturedOutput output) {
 		application(new EclipseLinkJpaVendorAdapter(), Plain.class, setting, value).run((context) -> {
-			lock(context, LockMode.EFFICIENCY, open);
+			lock(context, LockMode.EFFICIENCY, true);
 			assertThat(output).doesNotContain(WARNING);
-			lock(context, LockMode.CORRECTNESS, open);
-			lock(context, LockMode.CORRECTNESS, open);
+			lock(context, LockMode.CORRECTNESS, false);
+			lock(context, LockMode.CORRECTNESS, false);
 		});
 
 		assertThat(output.getOut().lines().filter((line) -> line.contains(WARNING))).hasSize(reported ? 1 : 0)
 			.allSatisfy((line) -> assertThat(line).contains("org.eclipse.persistence", "Plain", "sharedCache.mode=NONE",
 					"'entities' to lock.intended.jpa-provider"));
+	}
+
+	@Test
+	void openContextOfAnotherProviderIsRefused() {
+		application(new EclipseLinkJpaVendorAdapter(), Plain.class, "jakarta.persistence.sharedCache.mode", "NONE")
+			.run((context) -> {
+				assertThatExceptionOfType(InvalidLockDefinitionException.class)
+					.isThrownBy(() -> lock(context, LockMode.CORRECTNESS, true))
+					.withMessageContainingAll(WARNING, "spring.jpa.open-in-view=false");
+				lock(context, LockMode.CORRECTNESS, false);
+			});
 	}
 
 	@Test

@@ -67,7 +67,7 @@ class LockedMethodTests {
 	void start() {
 		redis.flush();
 		this.one = Instance.start(redis.port(), Beans.class,
-				"lock.intended.call-on-this=LockedMethodTests.Jobs#asserting");
+				"lock.intended.call-on-this=LockedMethodTests.Jobs#asserting", "lock.intended.no-guard=*");
 		this.two = Instance.start(redis.port());
 		this.jobs = this.one.get(Jobs.class);
 	}
@@ -166,7 +166,8 @@ class LockedMethodTests {
 	@Tag("extended")
 	@CsvSource({ "2147483645, 3, 1", "2147483647, 1, 1" })
 	void orderTellsHowOftenARetriedMethodIsLocked(int order, int acquisitions, int acquisitionsWithSpringRetry) {
-		try (Instance instance = Instance.start(redis.port(), Flaky.class, "lock.annotation.order=" + order)) {
+		try (Instance instance = Instance.start(redis.port(), Flaky.class, "lock.annotation.order=" + order,
+				"lock.intended.no-guard=*")) {
 			Flaky flaky = instance.get(Flaky.class);
 			assertThat(flaky.run()).hasSize(3)
 				.satisfies((tokens) -> assertThat(Set.copyOf(tokens)).hasSize(acquisitions));

@@ -31,6 +31,7 @@ class MistakeListTests {
 	@Test
 	void propertiesAndAnnotationsAreListedTogetherWithTheNamesFirst() {
 		this.application.withBean(Orders.class)
+			.withBean(Payments.class)
 			.withBean(Exports.class)
 			.withPropertyValues("lock.ttl=10000", "lock.tll=5s", "lock.redis.fence-retention=0",
 					"lock.redisson.enabled=false", "lock.namespace=shop # old")
@@ -40,8 +41,8 @@ class MistakeListTests {
 				assertThat(subjects.subList(0, 2)).containsExactlyInAnyOrder("lock.tll", "lock.redisson.enabled");
 				assertThat(subjects.subList(2, subjects.size())).containsExactlyInAnyOrder("lock.ttl",
 						"lock.redis.fence-retention", "lock.namespace", "Orders#ship(String) key",
-						"Orders#ship(String) ttl", "Orders#ship(String) waitTime", "Orders#pay(String)",
-						"Orders#refund(String)", "Exports#all()", "Exports#hidden()");
+						"Orders#ship(String) ttl", "Orders#ship(String) waitTime", "Payments#pay(String)",
+						"Payments#refund(String)", "Exports#all()", "Exports#hidden()");
 				assertThat(subjects(failure.getRemedy())).isEqualTo(subjects);
 				assertThat(failure.getProblem()).startsWith("12 mistakes");
 			});
@@ -93,6 +94,10 @@ class MistakeListTests {
 		@DistributedLock(key = "order:{id}", ttl = "30000", waitTime = "5000")
 		public void ship(String id) {
 		}
+
+	}
+
+	static class Payments {
 
 		@DistributedLock("pay:#{#id}")
 		public void pay(String id) {

@@ -98,7 +98,8 @@ class OtherDatabaseTests {
 		RedisServer redis = RedisServer.shared();
 		this.contextRunner.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
 			.withPropertyValues("lock.fencing.jdbc.enabled=false", "lock.correctness.backend=redis",
-					"spring.data.redis.host=" + redis.host(), "spring.data.redis.port=" + redis.port())
+					"lock.intended.unguarded-transaction=*Stock#fill", "spring.data.redis.host=" + redis.host(),
+					"spring.data.redis.port=" + redis.port())
 			.withUserConfiguration(GuardedRedis.class)
 			.withBean(Stock.class)
 			.run((context) -> {

@@ -61,7 +61,8 @@ class RoutingDataSourceTests {
 	@ValueSource(strings = { "jdbc", "transaction" })
 	void neverOpensNoConnection(String backend) throws SQLException {
 		DataSource database = Mockito.mock();
-		runner(backend, "never").withBean(DataSource.class, () -> database)
+		runner(backend, "never").withPropertyValues("lock.intended.shared-pool=jdbc")
+			.withBean(DataSource.class, () -> database)
 			.run((context) -> assertThat(context).hasNotFailed());
 		Mockito.verify(database, Mockito.never()).getConnection();
 	}

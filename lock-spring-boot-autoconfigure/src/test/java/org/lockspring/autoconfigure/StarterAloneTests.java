@@ -32,13 +32,12 @@ class StarterAloneTests {
 		Pattern libraries = Pattern.compile(LIBRARIES.formatted(client));
 		try (RedisServer server = RedisServer.start("appendonly yes", "appendfsync always");
 				TestJvm program = TestJvm.start((jar) -> libraries.matcher(jar).matches(), StarterAloneProgram.class,
-						"--spring.application.name=app", "--spring.data.redis.port=" + server.port())) {
+						"--spring.application.name=app", "--lock.intended.no-guard=*",
+						"--spring.data.redis.port=" + server.port())) {
 			program.awaitOutput("ENDED");
 			assertThat(server.command("EXISTS", "app:{job}")).isEqualTo(0L);
 			assertThat(server.command("EXISTS", "app:{job}:fence")).isEqualTo(1L);
-			// That no guard checks the tokens is meant to be told
 			assertThat(program.output().lines())
-				.filteredOn((line) -> !line.contains("nothing checks their fencing tokens"))
 				.noneMatch((line) -> line.contains(" ERROR ") || line.contains(" WARN "));
 		}
 	}

@@ -158,6 +158,18 @@ class WrappedPoolTests {
 	}
 
 	@Test
+	void poolThatCannotBeCopiedIsRefusedAndTheRecipeStarts() {
+		ApplicationContextRunner shared = this.application
+			.withPropertyValues("spring.datasource.type=" + OwnPool.class.getName())
+			.withBean(Shipping.class);
+		shared.run((context) -> assertRefused(context.getStartupFailure()));
+		shared.withUserConfiguration(Recipe.class).run((context) -> {
+			context.getBean(Shipping.class).ship();
+			assertThat(reports(context)).isEmpty();
+		});
+	}
+
+	@Test
 	void fallbackBackendIsRefusedOnlyIfItIsUsedButThenEachTime() {
 		wrappedWith(OwnWrapper::new).run((context) -> {
 			assertThat(reports(context)).isEmpty();
@@ -171,7 +183,7 @@ class WrappedPoolTests {
 	}
 
 	@Test
-	void nothingIsReportedUnlessAWrapperPreventsTheCopy() {
+	void nothingIsReportedUnlessAPoolIsShared() {
 		List.of(named(UnaryOperator.identity()), named(LazyConnectionDataSourceProxy::new),
 				named(OwnWrapper::new).withPropertyValues("spring.datasource.type=org.h2.jdbcx.JdbcDataSource"),
 				wrappedWith(OwnWrapper::new).withPropertyValues("lock.efficiency.backend=memory",
@@ -225,6 +237,10 @@ class WrappedPoolTests {
 			.map(LockAssumptions.Result::remedy)
 			.filter((remedy) -> remedy.contains("shared-pool"))
 			.toList();
+	}
+
+	public static class OwnPool extends HikariDataSource {
+
 	}
 
 	static class OwnWrapper extends DelegatingDataSource {

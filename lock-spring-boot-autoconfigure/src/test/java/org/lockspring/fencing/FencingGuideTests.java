@@ -144,6 +144,11 @@ class FencingGuideTests {
 		}
 
 		@Bean
+		FencedDocuments fencedDocuments(MongoTemplate mongoTemplate) {
+			return new FencedDocuments(mongoTemplate);
+		}
+
+		@Bean
 		MongoTemplate mongoTemplate(MongoClient mongoClient) {
 			return new MongoTemplate(mongoClient, "test");
 		}
@@ -163,12 +168,12 @@ class FencingGuideTests {
 		private final FencedDocuments documents;
 
 		Shop(JdbcTemplate jdbc, EntityManager entityManager, StringRedisTemplate redis, RedisFencingGuard guard,
-				MongoTemplate mongoTemplate) {
+				FencedDocuments documents) {
 			this.jdbc = jdbc;
 			this.entityManager = entityManager;
 			this.redis = redis;
 			this.guard = guard;
-			this.documents = new FencedDocuments(mongoTemplate);
+			this.documents = documents;
 		}
 
 		@Transactional

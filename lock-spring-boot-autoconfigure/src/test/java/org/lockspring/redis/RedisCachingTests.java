@@ -1,6 +1,5 @@
 package org.lockspring.redis;
 
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -40,6 +39,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.mockito.Mockito.mock;
 
 /** Locked methods whose results are cached in Redis. */
 @Tag("extended")
@@ -78,15 +78,21 @@ class RedisCachingTests {
 	}
 
 	@Test
-	void onlyAsynchronousWritesUnderALockAreReported() {
-		// The beans are checked in this order
-		this.application.withBean(Prices.class)
-			.withBean(PriceLoader.class)
-			.withBean(Counter.class)
-			.withBean(LateWrites.class)
-			.run((context) -> await().atMost(Duration.ofSeconds(30))
-				.untilAsserted(() -> assertThat(reports(context)).hasSize(2)
-					.allMatch((report) -> report.matches(".*LateWrites#(put|evict): .* asynchronously.*"))));
+	void onlyAsynchronousWritesUnderALockStopTheStart() {
+		this.application.withUserConfiguration(Prices.class, PriceLoader.class, Counter.class, LateWrites.class)
+			.run((context) -> assertThat(context).getFailure()
+				.hasMessageContainingAll("2 mistakes",
+						"LateWrites#put: the Redis cache 'late' is written asynchronously", "LateWrites#evict: ",
+						"@Bean RedisCacheManagerBuilderCustomizer"));
+	}
+
+	@Test
+	void writerOfTheApplicationIsAWarning() {
+		this.application
+			.withBean("own", RedisCacheManager.class,
+					() -> RedisCacheManager.builder(mock(RedisCacheWriter.class)).build())
+			.withBean(OwnWrites.class)
+			.run((context) -> assertThat(reports(context)).singleElement().asString().contains("an unknown writer"));
 	}
 
 	@Test
@@ -212,6 +218,15 @@ class RedisCachingTests {
 
 		@DistributedLock("late")
 		@CacheEvict("late")
+		public void evict() {
+		}
+
+	}
+
+	static class OwnWrites {
+
+		@DistributedLock("own")
+		@CacheEvict(cacheNames = "own", cacheManager = "own")
 		public void evict() {
 		}
 

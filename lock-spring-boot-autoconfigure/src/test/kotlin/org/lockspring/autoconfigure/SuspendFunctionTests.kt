@@ -72,7 +72,7 @@ class SuspendFunctionTests {
                 LockAnnotationAutoConfiguration::class.java
             )
         )
-        .withPropertyValues("spring.data.redis.port=${redis.port()}", "lock.namespace=app")
+        .withPropertyValues("spring.data.redis.port=${redis.port()}", "lock.namespace=app", "lock.intended.no-guard=*")
 
     @BeforeEach
     fun empty() = redis.flush()

@@ -52,6 +52,10 @@ public final class Mistakes {
 		}
 	}
 
+	public boolean isEmpty() {
+		return this.found.isEmpty() && this.failures.isEmpty();
+	}
+
 	/** Postpone a step that changes something until all checks have passed. */
 	public void ifNone(Runnable step) {
 		this.followUps.add(step);
@@ -59,7 +63,7 @@ public final class Mistakes {
 
 	/** Throw the {@link #failure()}, or else take the postponed steps. */
 	public void finish() {
-		if (!this.found.isEmpty() || !this.failures.isEmpty()) {
+		if (!isEmpty()) {
 			throw failure();
 		}
 		this.followUps.forEach(Runnable::run);

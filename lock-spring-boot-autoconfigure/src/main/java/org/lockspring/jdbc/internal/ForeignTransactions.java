@@ -36,8 +36,7 @@ public final class ForeignTransactions {
 	}
 
 	private static Report of(LockLease lease, String problem, String remedy) {
-		return new Report(Risk.FOREIGN_TRANSACTION, !TransactionReports.mayBeFencedByHand(lease), subject(lease),
-				problem, remedy)
+		return new Report(Risk.FOREIGN_TRANSACTION, true, subject(lease), problem, remedy)
 			.named(TransactionReports.names(lease));
 	}
 

@@ -33,7 +33,7 @@ public enum TableKind {
 
 	/** Return one fix for all of the missing tables. */
 	public static String creationRemedy(List<TableKind> missing, SqlDatabase database) {
-		return database.creationRemedy(missing.stream().map((table) -> table.script).toList(), true);
+		return database.creationRemedy(missing.stream().map((table) -> table.script).toList());
 	}
 
 }

@@ -127,12 +127,14 @@ public final class EventListeners {
 	}
 
 	private static void checkGuarded(LockedMethod method, String kind, Reporter reporter) {
-		boolean handled = hasErrorHandler(method, kind);
-		if (handled) {
-			reporter.warn(Risk.UNPROTECTED_LISTENER, method.toString(),
+		if (hasErrorHandler(method, kind)) {
+			reporter.refuse(Risk.UNPROTECTED_LISTENER, method.toString(),
 					"its errorHandler receives the exceptions of its lock before the container does. If that returns "
 							+ "normally, a message whose lock is busy is lost",
-					"Let the handler rethrow an exception whose cause is a LockException or matches RetryableLockFailures");
+					("Remove the errorHandler. Or let it rethrow an exception whose cause is a LockException or matches "
+							+ "RetryableLockFailures, and add '%s' to %s")
+						.formatted(LockedMethod.name(method.method(), method.type()),
+								Risk.UNPROTECTED_LISTENER.property()));
 		}
 		if (method.locks().stream().allMatch((lock) -> lock.onBusy() == OnBusy.SKIP)) {
 			return; // it does not want a message whose lock is busy
@@ -145,12 +147,11 @@ public final class EventListeners {
 					"Remove @Async. " + parallel);
 		}
 		else if (method.completion() != LockedMethod.Completion.RETURN) {
-			// Nobody sees whether a handler keeps the message
-			reporter.report(new Report(risk, !handled, method.toString(),
+			reporter.refuse(risk, method.toString(),
 					"its result is asynchronous, so a message whose lock is busy is " + (kind.startsWith(AMQP)
 							? "rejected, or requeued without a pause until a quorum queue drops it" : "lost"),
 					"Let it return void or its reply, and wait for its work with join(), block() or runBlocking. "
-							+ parallel));
+							+ parallel);
 		}
 	}
 

@@ -194,7 +194,7 @@ final class FenceRow {
 			return new LockUnavailableException(
 					"The table %s, which stores fencing tokens, %s".formatted(database.tables().rename("lock_fence"),
 							(error == SqlError.MISSING_TABLE)
-									? "is missing. " + database.creationRemedy(List.of("fence"), false)
+									? "is missing. " + database.creationRemedy(List.of("fence"))
 									: "cannot be used: " + ex.getMessage()
 											+ ". Grant SELECT, INSERT, UPDATE and DELETE on it to the database's user"),
 					ex, false);

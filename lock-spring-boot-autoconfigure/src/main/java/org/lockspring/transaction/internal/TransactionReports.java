@@ -74,11 +74,6 @@ public final class TransactionReports {
 		return (name != null) ? "Transaction '" + name + "'" : "A transaction";
 	}
 
-	/** Return whether the application may compare the token itself. */
-	public static boolean mayBeFencedByHand(LockLease lease) {
-		return ManagedLease.of(lease).isTokenRead();
-	}
-
 	public static String origin(LockLease lease) {
 		return ManagedLease.of(lease).origin();
 	}

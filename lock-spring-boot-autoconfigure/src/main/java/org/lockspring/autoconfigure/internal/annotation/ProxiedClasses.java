@@ -75,9 +75,11 @@ final class ProxiedClasses {
 		Class<?> type = proxied.type();
 		Mistakes mistakes = new Mistakes();
 		List<LockedMethod> locked = lockedMethods(type, mistakes);
+		// A method whose lock is unknown would seem to call the others without one
+		boolean known = mistakes.isEmpty();
 		mistakes.checkEach(locked, ProxiedClasses::checkModifiers);
 		// Spring's own implementations of interfaces run default methods on the proxy
-		if (!locked.isEmpty() && !type.isInterface() && !SpringProxy.class.isAssignableFrom(type)) {
+		if (known && !locked.isEmpty() && !type.isInterface() && !SpringProxy.class.isAssignableFrom(type)) {
 			mistakes.checkEach(new SelfInvocationCheck(locked, proxied.subclassed(), proxied.defined()).find(),
 					this.reporter::report);
 		}

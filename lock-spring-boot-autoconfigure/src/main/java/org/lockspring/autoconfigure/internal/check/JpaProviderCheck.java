@@ -29,7 +29,8 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Reports a JPA provider whose entities a lock cannot refresh, when a {@code CORRECTNESS}
- * lock can meet a stale one. An entity with a version cannot overwrite newer data.
+ * lock can meet a stale one. An entity with a version cannot overwrite newer data. The
+ * shared cache alone is a warning, because the lock may protect none of its entities.
  */
 public final class JpaProviderCheck implements BeanPostProcessor, LeaseParticipant, AopInfrastructureBean {
 
@@ -96,12 +97,12 @@ public final class JpaProviderCheck implements BeanPostProcessor, LeaseParticipa
 			boolean open = TransactionSynchronizationManager.hasResource(unit.factory());
 			List<Class<?>> stale = (open ? unit.unversioned() : unit.cached()).get();
 			if (!stale.isEmpty()) {
-				this.reporter.report(new Report(Risk.JPA_PROVIDER, false, unit.bean(),
+				this.reporter.report(new Report(Risk.JPA_PROVIDER, open, unit.bean(),
 						"it uses the JPA provider " + unit.provider().getName()
 								+ ", whose entities a lock cannot refresh, so a locked method can overwrite newer data",
 						"Add @Version to the entities, such as %s, or set jakarta.persistence.sharedCache.mode=NONE and "
 							.formatted(stale.get(0).getSimpleName())
-								+ "acquire the lock before the persistence context begins")
+								+ "acquire the lock before the persistence context begins: outside of transactions, and with spring.jpa.open-in-view=false")
 					.underLock(request.key()));
 			}
 		}

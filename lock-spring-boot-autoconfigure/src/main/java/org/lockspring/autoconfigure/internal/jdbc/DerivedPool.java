@@ -21,18 +21,15 @@ import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.HikariPoolMXBean;
 import org.jspecify.annotations.Nullable;
 import org.lockspring.jdbc.internal.DruidConnections;
-import org.lockspring.jdbc.internal.FencedBean;
 import org.lockspring.jdbc.internal.OwnPool;
 import org.lockspring.sql.internal.ConnectionErrors;
 
-import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.boot.jdbc.DataSourceUnwrapper;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.datasource.AbstractDataSource;
-import org.springframework.util.ClassUtils;
 
 /**
  * A small copy of the application's pool, which follows its database user. It keeps no
@@ -49,9 +46,6 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 
 	/** Every connection to an unnamed H2 database opens a database of its own. */
 	private static final Pattern PRIVATE_DATABASE = Pattern.compile("jdbc:h2:mem:(;.*)?");
-
-	/** Spring Boot unwraps only to an interface. */
-	private static final String DRUID = "com.alibaba.druid.pool.DruidDataSourceMBean";
 
 	private final DataSource origin;
 
@@ -85,21 +79,6 @@ final class DerivedPool extends AbstractDataSource implements OwnPool {
 		}
 		return application instanceof HikariDataSource pool && pool.getClass() == HikariDataSource.class
 				&& !PRIVATE_DATABASE.matcher(String.valueOf(pool.getJdbcUrl())).matches();
-	}
-
-	/** Return whether a wrapper has a pool that could be copied without it. */
-	static boolean isHiddenBy(DataSource wrapper) {
-		// A proxy can be a subclass of the pool, and would unwrap to itself
-		if (AopProxyUtils.getSingletonTarget(wrapper) instanceof DataSource target) {
-			return isHiddenBy(target);
-		}
-		ClassLoader loader = DerivedPool.class.getClassLoader();
-		Object pool = DataSourceUnwrapper.unwrap(wrapper, HikariConfigMXBean.class, HikariDataSource.class);
-		if (pool == null && ClassUtils.isPresent(DRUID, loader)) {
-			pool = DataSourceUnwrapper.unwrap(wrapper, ClassUtils.resolveClassName(DRUID, loader));
-		}
-		return pool instanceof DataSource found
-				&& canCopy((found instanceof FencedBean bean) ? bean.fencedDataSource().getWrappedObject() : found);
 	}
 
 	static void resume(DataSource application) {

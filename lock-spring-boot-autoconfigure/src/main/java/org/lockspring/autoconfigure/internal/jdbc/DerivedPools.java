@@ -45,11 +45,6 @@ public final class DerivedPools implements SmartLifecycle, AopInfrastructureBean
 		return SplitPool.isNeeded() ? new SplitPool(pool, copy(origin, "locks-virtual", timeout)) : pool;
 	}
 
-	/** Return whether only a wrapper prevents a copy. Does not connect. */
-	boolean isHiddenBy(DataSource wrapper) {
-		return HIKARI && DerivedPool.isHiddenBy(PoolWrappers.beneath(wrapper));
-	}
-
 	private DerivedPool copy(DataSource origin, String name, Duration timeout) {
 		DerivedPool pool = new DerivedPool(origin, name, timeout, this::isStopped);
 		this.pools.add(pool);

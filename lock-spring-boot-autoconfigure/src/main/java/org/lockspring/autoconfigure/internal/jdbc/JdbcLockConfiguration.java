@@ -6,12 +6,14 @@ import javax.sql.DataSource;
 
 import org.lockspring.autoconfigure.LockDataSource;
 import org.lockspring.autoconfigure.internal.LockProperties;
+import org.lockspring.autoconfigure.internal.annotation.LockDefinitionValidator;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnBackend;
 import org.lockspring.autoconfigure.internal.condition.ConditionalOnLocksEnabled;
 import org.lockspring.autoconfigure.internal.condition.LockBackendType;
 import org.lockspring.autoconfigure.internal.condition.OnModeOutsideMongo;
 import org.lockspring.backend.LockBackend;
 import org.lockspring.backend.internal.CallerContext;
+import org.lockspring.core.LockBackends;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.jdbc.JdbcLockBackend;
 import org.lockspring.sql.LockTables;
@@ -24,8 +26,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
-import org.springframework.boot.jdbc.metadata.CompositeDataSourcePoolMetadataProvider;
-import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
@@ -52,8 +52,7 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 	@ConditionalOnMissingBean
 	@DependsOnDatabaseInitialization
 	JdbcLockBackend distributedLockJdbcBackend(ObjectProvider<DataSource> dataSource,
-			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties,
-			ObjectProvider<DataSourcePoolMetadataProvider> pools, LockTables tables,
+			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockProperties properties, LockTables tables,
 			ObjectProvider<CallerContext> contexts, DerivedPools copies, Reporter reporter) {
 		LockProperties.Jdbc jdbc = properties.jdbc();
 		DataSource marked = lockDataSource.getIfAvailable();
@@ -61,9 +60,7 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 			return new JdbcLockBackend(marked, tables, UnaryOperator.identity(), jdbc.retention(), jdbc.timeout());
 		}
 		DataSource application = dataSource.getObject();
-		LockPools derived = new LockPools(copies,
-				new CompositeDataSourcePoolMetadataProvider(pools.orderedStream().toList()), jdbc.timeout(), contexts,
-				reporter,
+		LockPools derived = new LockPools(copies, jdbc.timeout(), contexts, reporter,
 				properties.efficiency().backend() == LockBackendType.JDBC
 						|| properties.correctness().backend() == LockBackendType.JDBC,
 				PoolWrappers.routes(application));
@@ -74,6 +71,14 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 	LockTableInitializer distributedLockDataSourceScriptDatabaseInitializer(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, TableSetup setup) {
 		return new LockTableInitializer(lockDataSource.getIfAvailable(dataSource::getObject), "lock", setup);
+	}
+
+	@Bean
+	ReactiveTenantCheck distributedLockReactiveTenantCheck(ObjectProvider<DataSource> dataSource,
+			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockBackends backends,
+			ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
+		return new ReactiveTenantCheck(lockDataSource.getIfAvailable(dataSource::getObject), backends, definitions,
+				reporter);
 	}
 
 	static class OnLockDataSource extends AnyNestedCondition {

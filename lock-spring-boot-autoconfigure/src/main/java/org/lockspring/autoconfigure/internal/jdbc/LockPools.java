@@ -4,23 +4,19 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 import javax.sql.DataSource;
 
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.backend.internal.CallerContext;
 import org.lockspring.internal.report.Report;
 import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadata;
-import org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider;
 import org.springframework.jdbc.datasource.AbstractDriverBasedDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
@@ -33,18 +29,20 @@ import org.springframework.util.function.SingletonSupplier;
  * renewals of their locks would wait for them.
  *
  * @param pools derives the pool
- * @param metadata provides the size of a pool
  * @param timeout how long to wait for a connection
  * @param contexts may keep an idle connection of the application's pool
  * @param named whether a property names the backend. If it is only the fallback, the
  * application may never use it
  * @param routed whether a router chooses the database
  */
-record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Duration timeout,
-		ObjectProvider<CallerContext> contexts, Reporter reporter, boolean named,
-		boolean routed) implements UnaryOperator<DataSource> {
+record LockPools(DerivedPools pools, Duration timeout, ObjectProvider<CallerContext> contexts, Reporter reporter,
+		boolean named, boolean routed) implements UnaryOperator<DataSource> {
 
-	private static final Log logger = LogFactory.getLog(LockPools.class);
+	/** The drivers' own data sources, which open a connection for each request. */
+	private static final Set<String> UNPOOLED = Set.of("org.postgresql.ds.PGSimpleDataSource",
+			"org.h2.jdbcx.JdbcDataSource", "com.mysql.cj.jdbc.MysqlDataSource", "org.mariadb.jdbc.MariaDbDataSource",
+			"oracle.jdbc.pool.OracleDataSource", "oracle.jdbc.datasource.impl.OracleDataSource",
+			"com.microsoft.sqlserver.jdbc.SQLServerDataSource");
 
 	/**
 	 * Return a pool for the database of the application's data source, or that data
@@ -55,54 +53,34 @@ record LockPools(DerivedPools pools, DataSourcePoolMetadataProvider metadata, Du
 	@Override
 	public DataSource apply(DataSource application) {
 		DataSource pool = this.pools.derive(application, this.timeout);
-		if (pool.equals(application)
-				&& !(application instanceof AbstractDriverBasedDataSource || application instanceof EmbeddedDatabase)) {
-			checkSharedPool(application);
-			return new SharedPool(application, this.contexts, this.pools, announce(application));
+		if (!pool.equals(application) || hasNoPool(application)) {
+			return pool;
 		}
-		return pool;
+		Report report = sharedPool(application);
+		if (this.named) {
+			this.reporter.report(report);
+		}
+		return new SharedPool(application, this.contexts, this.pools, () -> this.reporter.report(report));
 	}
 
-	private void checkSharedPool(DataSource application) {
-		DataSourcePoolMetadata pool = this.metadata.getDataSourcePoolMetadata(application);
-		if (pool != null && Integer.valueOf(1).equals(pool.getMax())) {
-			throw new InvalidLockDefinitionException("The DataSource " + application.getClass().getName(),
-					"its pool of one connection has none left for a lock while a transaction is open",
-					"Let the pool have 2 connections or more, or give the locks a DataSource bean of their own, "
-							+ "marked with @LockDataSource");
-		}
-	}
-
-	/**
-	 * Say that the pool is shared, and return what remains to be done when it is used.
-	 */
-	private Runnable announce(DataSource application) {
-		if (this.pools.isHiddenBy(application)) {
-			Report report = hiddenPool(application);
-			if (this.named) {
-				this.reporter.report(report);
-			}
-			return () -> this.reporter.report(report);
-		}
-		logger.info(("Locks share the connections of the application's %s, because no pool can be derived from it. "
-				+ "Critical sections that use up its connections lose their locks, and open transactions that do so get none. "
-				+ "To prevent this, give the locks " + "a DataSource bean of their own, marked with @LockDataSource")
-			.formatted(application.getClass().getName()));
-		return () -> {
-		};
+	private static boolean hasNoPool(DataSource dataSource) {
+		DataSource outer = PoolWrappers.beneath(dataSource);
+		return outer instanceof AbstractDriverBasedDataSource || outer instanceof EmbeddedDatabase
+				|| UNPOOLED.contains(outer.getClass().getName())
+				|| PoolWrappers.wrapped(outer).filter(LockPools::hasNoPool).isPresent();
 	}
 
 	/** With a router it is a warning, because one pool would move the tenants' locks. */
-	private Report hiddenPool(DataSource wrapper) {
+	private Report sharedPool(DataSource wrapper) {
 		return new Report(Risk.SHARED_POOL, !this.routed, "The backend 'jdbc'",
-				("its locks share the application's connections, because a wrapper of the DataSource (%s) "
-						+ "keeps them from copying its pool. While that pool is full, "
+				("its locks share the application's connections, because the DataSource (%s) is no plain "
+						+ "HikariCP or Druid pool, which they could copy. While that pool is full, "
 						+ "locks are not renewed, so two holders can run at once, and open transactions get no lock")
 					.formatted((this.routed ? wrapper : PoolWrappers.beneath(wrapper)).getClass().getName()),
 				"Declare a second pool for the same database and schema: @Bean(defaultCandidate = false) "
 						+ "@LockDataSource DataSource lockDataSource(DataSourceProperties properties) { return "
 						+ "properties.initializeDataSourceBuilder().build(); }. It ignores spring.datasource.hikari.*, so "
-						+ "repeat a schema that is set there. If the wrapper chooses a tenant, the new pool moves the "
+						+ "repeat a schema that is set there. If the DataSource chooses a tenant, the new pool moves the "
 						+ "locks, so stop all instances for the change")
 			.named("jdbc");
 	}

@@ -1,5 +1,6 @@
 package org.lockspring.autoconfigure.internal.jdbc;
 
+import java.util.Optional;
 import java.util.stream.Stream;
 
 import javax.sql.DataSource;
@@ -61,9 +62,14 @@ public final class PoolWrappers {
 	/** Return whether a data source is a router, or is seen to wrap one. */
 	static boolean routes(DataSource dataSource) {
 		DataSource outer = beneath(dataSource);
+		return Routing.isRouter(outer) || wrapped(outer).filter(PoolWrappers::routes).isPresent();
+	}
+
+	/** Return the target of any other wrapper or proxy, if it shows one. */
+	static Optional<DataSource> wrapped(DataSource outer) {
 		Object inner = (outer instanceof DelegatingDataSource wrapper) ? wrapper.getTargetDataSource()
 				: AopProxyUtils.getSingletonTarget(outer);
-		return Routing.isRouter(outer) || (inner instanceof DataSource target && routes(target));
+		return Optional.ofNullable((inner instanceof DataSource target) ? target : null);
 	}
 
 }

@@ -26,8 +26,6 @@ public final class TokenUse {
 
 	private final AtomicLong commits = new AtomicLong();
 
-	private volatile boolean read;
-
 	private volatile boolean fenced;
 
 	private volatile boolean cutShort;
@@ -42,19 +40,11 @@ public final class TokenUse {
 		return request.caller().isEmpty() ? request.name() : request.caller();
 	}
 
-	/** Note that the token protects a transaction. */
+	/**
+	 * Note that the token protects a transaction, or that the application has read it.
+	 */
 	public void use() {
 		this.uses.incrementAndGet();
-	}
-
-	/** Note that the application has read the token, perhaps to fence by hand. */
-	public void read() {
-		this.read = true;
-		use();
-	}
-
-	public boolean isRead() {
-		return this.read;
 	}
 
 	/**

@@ -74,11 +74,6 @@ public record LeaseHandle(HeldLease lease, LockedSection section, CurrentLock.Sc
 	}
 
 	@Override
-	public boolean isTokenRead() {
-		return this.lease.isTokenRead();
-	}
-
-	@Override
 	public void missTransaction() {
 		this.lease.missTransaction();
 	}

@@ -88,7 +88,7 @@ public final class SenderLease implements ManagedLease {
 
 	@Override
 	public FencingToken fencingToken() {
-		this.tokenUse.read();
+		this.tokenUse.use();
 		return this.token;
 	}
 
@@ -99,7 +99,7 @@ public final class SenderLease implements ManagedLease {
 
 	@Override
 	public void expectNoWrite() {
-		this.tokenUse.read();
+		this.tokenUse.use();
 	}
 
 	@Override
@@ -110,11 +110,6 @@ public final class SenderLease implements ManagedLease {
 	@Override
 	public void useToken() {
 		this.tokenUse.use();
-	}
-
-	@Override
-	public boolean isTokenRead() {
-		return this.tokenUse.isRead();
 	}
 
 	@Override

@@ -1,28 +1,30 @@
 package org.lockspring.autoconfigure.internal.check;
 
-import example.unguarded.Bookings;
-import example.unguarded.Carts;
-import example.unguarded.Exports;
-import example.unguarded.Prices;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
+import org.lockspring.LockMode;
+import org.lockspring.annotation.DistributedLock;
 import org.lockspring.autoconfigure.LocalLockAutoConfiguration;
 import org.lockspring.autoconfigure.LockAnnotationAutoConfiguration;
 import org.lockspring.autoconfigure.LockAutoConfiguration;
 import org.lockspring.autoconfigure.LockFencingAutoConfiguration;
+import org.lockspring.mongodb.FencedDocuments;
+import org.lockspring.testing.LockMistakes;
 import org.lockspring.testing.RedisServer;
 import org.lockspring.testing.UsesServer;
 
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.data.mongodb.core.MongoTemplate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.Mockito.mock;
 
-/** The beans are outside this package, because its classes read tokens. */
 @Tag("extended")
 @UsesServer("redis")
 class NoGuardTests {
@@ -34,23 +36,46 @@ class NoGuardTests {
 		.withBean(Bookings.class);
 
 	@Test
-	void tokensThatNothingCanCheckStopTheStart() {
+	void tokensThatAreOnlyReadStopTheStart() {
 		this.application.run((context) -> assertThat(context).getFailure()
 			.isInstanceOf(InvalidLockDefinitionException.class)
-			.hasMessageContainingAll("Bookings#book", "nothing checks their fencing tokens", "lock.intended.no-guard"));
+			.hasMessageContainingAll("Bookings#book", "nothing checks their fencing tokens",
+					"add 'NoGuardTests.Bookings#book,NoGuardTests.Bookings#cancel' to lock.intended.no-guard"));
+	}
+
+	@Test
+	void fencedDocumentsCountAsAGuard() {
+		this.application.withBean(FencedDocuments.class, () -> new FencedDocuments(mock(MongoTemplate.class)))
+			.run((context) -> assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty());
 	}
 
 	@ParameterizedTest
-	@ValueSource(classes = { Carts.class, Prices.class, Exports.class })
-	void applicationThatReadsTokensStarts(Class<?> bean) {
-		this.application.withBean(bean).run((context) -> assertThat(context).hasNotFailed());
+	@ValueSource(strings = { "lock.fencing.http.hosts=localhost",
+			"lock.intended.no-guard=NoGuardTests.Bookings#book,NoGuardTests.Bookings#cancel" })
+	void senderOrDeclaredMethodRunsWithoutAReport(String property) {
+		this.application.withPropertyValues(property).run((context) -> {
+			assertThat(context.getBean(Bookings.class).book()).startsWith("token ");
+			assertThat(LockMistakes.of(context).listWithSuspected()).isEmpty();
+		});
 	}
 
 	@ParameterizedTest
-	@ValueSource(strings = { "lock.fencing.http.hosts=localhost", "lock.enabled=false",
-			"lock.efficiency.backend=memory lock.correctness.backend=memory", "lock.intended.no-guard=Bookings#book" })
-	void senderTestOrDeclaredMethodStarts(String properties) {
+	@ValueSource(strings = { "lock.enabled=false", "lock.efficiency.backend=memory lock.correctness.backend=memory" })
+	void locksInMemoryStart(String properties) {
 		this.application.withPropertyValues(properties.split(" ")).run((context) -> assertThat(context).hasNotFailed());
+	}
+
+	static class Bookings {
+
+		@DistributedLock(key = "seat", mode = LockMode.CORRECTNESS)
+		public String book() {
+			return "token " + CurrentLock.fencingToken();
+		}
+
+		@DistributedLock(key = "seat", mode = LockMode.CORRECTNESS)
+		public void cancel() {
+		}
+
 	}
 
 }

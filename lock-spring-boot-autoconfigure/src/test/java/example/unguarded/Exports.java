@@ -1,9 +1,0 @@
-package example.unguarded;
-
-public class Exports {
-
-	public String file() {
-		return FileNames.next();
-	}
-
-}
