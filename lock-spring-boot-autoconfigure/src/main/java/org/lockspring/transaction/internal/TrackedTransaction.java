@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -73,7 +74,7 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 	private List<Object> callerResources = List.of();
 
 	/** The keys of that call which are released before this transaction commits. */
-	private List<String> unjoinedKeys = List.of();
+	private Set<String> unjoinedKeys = Set.of();
 
 	TrackedTransaction(@Nullable TransactionStatus status, @Nullable TrackedTransaction outer,
 			@Nullable TransactionCallbacks callbacks, Listener listener) {
@@ -190,9 +191,9 @@ final class TrackedTransaction implements OwnCallback, PriorityOrdered {
 
 	// Calls that do not join
 
-	Runnable leaveToCaller(List<Object> resources, List<String> keys) {
+	Runnable leaveToCaller(List<Object> resources, Set<String> keys) {
 		List<Object> resourcesBefore = this.callerResources;
-		List<String> keysBefore = this.unjoinedKeys;
+		Set<String> keysBefore = this.unjoinedKeys;
 		this.callerResources = resources;
 		this.unjoinedKeys = keys;
 		return () -> {

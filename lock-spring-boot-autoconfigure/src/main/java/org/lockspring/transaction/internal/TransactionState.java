@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -312,7 +313,7 @@ public final class TransactionState {
 	 * @param keys the keys of the call that the caller neither holds nor keeps
 	 * @return undoes this after the call
 	 */
-	public Runnable leaveToCaller(List<String> keys) {
+	public Runnable leaveToCaller(Set<String> keys) {
 		TrackedTransaction caller = innermost();
 		if (caller == null) {
 			return () -> {

@@ -107,8 +107,7 @@ public final class LockedMethods {
 			return plan(declaration, method, type, subject);
 		}
 		catch (InvalidLockDefinitionException ex) {
-			// One annotation often lacks several units, and none depends on another
-			// attribute
+			// One annotation often lacks several units
 			Mistakes mistakes = new Mistakes();
 			mistakes.add(ex);
 			mistakes.checkEach(List.of("ttl", "waitTime", "minHold"),

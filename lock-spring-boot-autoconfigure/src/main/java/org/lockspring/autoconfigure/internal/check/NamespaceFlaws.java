@@ -88,13 +88,14 @@ final class NamespaceFlaws {
 				|| file.getResource() == null || file.getLocation() == null) {
 			return Optional.empty();
 		}
+		TextResourceOrigin.Location place = file.getLocation();
 		return ThrowingSupplier
 			.of(() -> Objects.requireNonNull(file.getResource()).getContentAsString(StandardCharsets.UTF_8))
 			.get()
 			.lines()
-			.skip(file.getLocation().getLine())
+			.skip(place.getLine())
 			.findFirst()
-			.map((line) -> SCALAR.matcher(line).region(file.getLocation().getColumn(), line.length()))
+			.map((line) -> SCALAR.matcher(line).region(place.getColumn(), line.length()))
 			.filter(Matcher::find)
 			.map(Matcher::group);
 	}

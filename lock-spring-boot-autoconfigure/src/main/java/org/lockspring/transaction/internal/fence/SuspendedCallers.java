@@ -5,8 +5,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 import org.jspecify.annotations.Nullable;
 import org.lockspring.CurrentLock;
@@ -72,7 +74,8 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 		try {
 			// Even a refused call is no code that runs without a transaction
 			TransactionState.current().terminations().betweenInnerTransactions();
-			return this.synchronizations.without(call, keys.stream().filter(this::isNewKey).toList());
+			return this.synchronizations.without(call,
+					keys.stream().filter(this::isNewKey).collect(Collectors.toSet()));
 		}
 		finally {
 			manager.commit(scope);
@@ -137,7 +140,7 @@ public final class SuspendedCallers implements CallerTransactions, AopInfrastruc
 	@SuppressWarnings("serial") // it never leaves its bean
 	private static final class Synchronizations extends AbstractPlatformTransactionManager {
 
-		@Nullable Object without(Call call, List<String> newKeys) throws Throwable {
+		@Nullable Object without(Call call, Set<String> newKeys) throws Throwable {
 			SuspendedResourcesHolder suspended = suspend(null);
 			Runnable rejoin = TransactionState.current().leaveToCaller(newKeys);
 			try {
