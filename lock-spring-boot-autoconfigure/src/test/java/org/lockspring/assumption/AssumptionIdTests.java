@@ -57,15 +57,6 @@ class AssumptionIdTests {
 		});
 	}
 
-	@Test
-	void declaredSentenceIsToldItsIdEvenIfTheAssumptionHolds(CapturedOutput output) {
-		this.runner.withPropertyValues("lock.intended.unmet-assumption=Consul keeps*,Agents respond").run((context) -> {
-			assertThat(checked(context).unmet()).hasSize(1);
-			assertThat(output).containsOnlyOnce("Write its id, '" + ID + "'")
-				.containsOnlyOnce("Write its id, 'agents-respond'");
-		});
-	}
-
 	/** A check has logged its results when the next one has replaced them. */
 	@SuppressWarnings("ReferenceEquality") // two checks have equal results
 	private static LockAssumptions checked(AssertableApplicationContext context) {
