@@ -44,9 +44,10 @@ class PrivateMemberTests {
 
 	@Test
 	void librariesOfThisSpringBootHaveAllMembers() {
-		// Older versions lack that method, and ForwardingErrorHandlerTests covers newer
-		// ones
-		assertThat(EnumSet.complementOf(EnumSet.of(PrivateMember.KAFKA_CLEAR_PARTITIONS)))
+		// Older versions lack these. ForwardingErrorHandlerTests and RedisCachingTests
+		// cover the newer ones
+		assertThat(EnumSet
+			.complementOf(EnumSet.of(PrivateMember.KAFKA_CLEAR_PARTITIONS, PrivateMember.ASYNCHRONOUS_CACHE_WRITES)))
 			.noneMatch(PrivateMember::isMissing);
 	}
 

@@ -32,6 +32,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -76,9 +77,9 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 	@Bean
 	ReactiveTenantCheck distributedLockReactiveTenantCheck(ObjectProvider<DataSource> dataSource,
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockBackends backends,
-			ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) {
+			ObjectProvider<LockDefinitionValidator> definitions, Environment environment, Reporter reporter) {
 		return new ReactiveTenantCheck(lockDataSource.getIfAvailable(dataSource::getObject), backends, definitions,
-				reporter);
+				"auto".equalsIgnoreCase(environment.getProperty("spring.reactor.context-propagation")), reporter);
 	}
 
 	static class OnLockDataSource extends AnyNestedCondition {

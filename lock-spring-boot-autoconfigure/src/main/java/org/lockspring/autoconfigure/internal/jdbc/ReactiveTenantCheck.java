@@ -12,7 +12,6 @@ import org.lockspring.internal.report.Reporter;
 import org.lockspring.internal.report.Risk;
 import org.lockspring.internal.report.StartCheck;
 import org.lockspring.jdbc.JdbcLockBackend;
-import reactor.core.publisher.Hooks;
 
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.util.ClassUtils;
@@ -22,9 +21,11 @@ import org.springframework.util.ClassUtils;
  * tenant cannot reach the thread that asks for the lock.
  *
  * @param database that of the backend 'jdbc'
+ * @param automatic whether Reactor propagates the context automatically
  */
 record ReactiveTenantCheck(DataSource database, LockBackends backends,
-		ObjectProvider<LockDefinitionValidator> definitions, Reporter reporter) implements StartCheck {
+		ObjectProvider<LockDefinitionValidator> definitions, boolean automatic,
+		Reporter reporter) implements StartCheck {
 
 	@Override
 	public void check(Mistakes mistakes) {
@@ -36,7 +37,7 @@ record ReactiveTenantCheck(DataSource database, LockBackends backends,
 	private void checkMethod(LockedMethod method) {
 		if (method.requests().anyMatch((request) -> this.backends.get(request.mode()) instanceof JdbcLockBackend)
 				&& !(ClassUtils.isPresent("io.micrometer.context.ContextRegistry", getClass().getClassLoader())
-						&& Propagation.mayCarryTenant())) {
+						&& Propagation.mayCarryTenant(this.automatic))) {
 			this.reporter.refuse(Risk.TENANT_NOT_PROPAGATED, method.toString(),
 					"it is reactive, and no tenant is propagated, so it locks in the router's default database. "
 							+ "Callers that lock in the databases of their tenants are not excluded",
@@ -52,14 +53,14 @@ record ReactiveTenantCheck(DataSource database, LockBackends backends,
 		 * Libraries register their own accessors. That of Spring Security may carry the
 		 * tenant, but is no sign that the application propagates anything.
 		 */
-		static boolean mayCarryTenant() {
+		static boolean mayCarryTenant(boolean automatic) {
 			return ContextRegistry.getInstance()
 				.getThreadLocalAccessors()
 				.stream()
 				.filter((accessor) -> !accessor.key().toString().startsWith("micrometer.")
 						&& !(accessor instanceof ReactiveLeaseAccessor))
 				.anyMatch((accessor) -> !accessor.getClass().getName().startsWith("org.springframework.security.")
-						|| Hooks.isAutomaticContextPropagationEnabled());
+						|| automatic);
 		}
 
 	}
