@@ -2,8 +2,10 @@ package org.lockspring.databases;
 
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 import io.r2dbc.postgresql.api.PostgresqlConnection;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Wrapped;
@@ -26,6 +28,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.r2dbc.connection.DelegatingConnectionFactory;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
@@ -135,10 +138,18 @@ class ReactiveSnapshotTests {
 
 		@Test
 		void levelOfTheSessionCountsAlthoughTheDriverMayNotKnowIt() {
-			try (ReactiveInstance other = application()) {
-				// The pool has one connection, and lends it again
-				other.client.sql("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED").then().block(PATIENCE);
-				Callers.soon().until(() -> other.pool.getMetrics().orElseThrow().acquiredSize() == 0);
+			try (ReactiveInstance other = application((driver) -> new DelegatingConnectionFactory(driver) {
+
+				@Override
+				public Mono<? extends Connection> create() {
+					return super.create()
+						.delayUntil((connection) -> Flux
+							.from(connection.createStatement("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
+								.execute())
+							.concatMap(Result::getRowsUpdated));
+				}
+
+			})) {
 				Mono<Integer> read = other.client.sql(READ).mapValue(Integer.class).one();
 				assertThat(other.methods
 					.unlocked(read.then(rival()).then(other.methods.efficient(List.of(newKey()), read)))
@@ -245,6 +256,10 @@ class ReactiveSnapshotTests {
 
 		ReactiveInstance application(String... properties) {
 			return new ReactiveInstance(this.database, this.options, List.of(), properties);
+		}
+
+		ReactiveInstance application(UnaryOperator<ConnectionFactory> wrapper) {
+			return new ReactiveInstance(this.database, this.options, wrapper, List.of());
 		}
 
 		void assertRefused(Mono<?> call) {

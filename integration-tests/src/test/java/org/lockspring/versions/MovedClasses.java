@@ -53,6 +53,7 @@ final class MovedClasses {
 			micrometer.observation.autoconfigure.ObservationAutoConfiguration actuate.autoconfigure.observation.ObservationAutoConfiguration
 			persistence.autoconfigure.EntityScan autoconfigure.domain.EntityScan
 			reactor.autoconfigure.ReactorAutoConfiguration autoconfigure.reactor.ReactorAutoConfiguration
+			reactor.netty.NettyReactiveWebServerFactory web.embedded.netty.NettyReactiveWebServerFactory
 			reactor.netty.autoconfigure.NettyReactiveWebServerAutoConfiguration autoconfigure.web.reactive.ReactiveWebServerFactoryAutoConfiguration
 			restclient.RestTemplateBuilder web.client.RestTemplateBuilder
 			restclient.autoconfigure.RestClientAutoConfiguration autoconfigure.web.client.RestClientAutoConfiguration

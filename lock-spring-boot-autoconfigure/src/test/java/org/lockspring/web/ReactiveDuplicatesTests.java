@@ -13,6 +13,7 @@ import reactor.core.publisher.Mono;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.http.codec.autoconfigure.CodecsAutoConfiguration;
+import org.springframework.boot.reactor.netty.NettyReactiveWebServerFactory;
 import org.springframework.boot.reactor.netty.autoconfigure.NettyReactiveWebServerAutoConfiguration;
 import org.springframework.boot.webflux.autoconfigure.HttpHandlerAutoConfiguration;
 import org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration;
@@ -62,7 +63,8 @@ class ReactiveDuplicatesTests extends DuplicatesContract {
 
 	@ImportAutoConfiguration({ NettyReactiveWebServerAutoConfiguration.class, HttpHandlerAutoConfiguration.class,
 			WebFluxAutoConfiguration.class, CodecsAutoConfiguration.class })
-	@Import({ Orders.class, SuspendingComments.class })
+	// Spring Boot 3 would choose Tomcat, which can drop the connection of an early error
+	@Import({ NettyReactiveWebServerFactory.class, Orders.class, SuspendingComments.class })
 	static class Application {
 
 		@Bean
