@@ -2,15 +2,18 @@ package org.lockspring.composition;
 
 import java.sql.Connection;
 import java.sql.Statement;
+import java.util.function.Consumer;
 
 import javax.sql.DataSource;
 
 import com.baomidou.dynamic.datasource.annotation.DSTransactional;
 import com.baomidou.dynamic.datasource.aop.DynamicDataSourceAnnotationAdvisor;
 import com.baomidou.dynamic.datasource.aop.DynamicLocalTransactionInterceptor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.lockspring.CurrentLock;
 import org.lockspring.InvalidLockDefinitionException;
 import org.lockspring.LockMode;
 import org.lockspring.LockOutcomeUnknownException;
@@ -21,6 +24,7 @@ import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -54,6 +58,22 @@ class ForeignTransactionTests {
 			deposit(context, kind);
 			assertThat(wallets.balance()).as("without the lock").isEqualTo(101);
 		});
+	}
+
+	@Test
+	@Tag("extended")
+	void methodThatReadsItsTokenHasToDeclareThatItFencesByHand() {
+		Consumer<ApplicationContext> write = (context) -> context.getBean(Wallets.class).withoutTransaction(() -> {
+			assertThat(CurrentLock.fencingToken()).isNotNull();
+			deposit(context, "dynamic");
+		});
+		this.application.run((context) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
+			.isThrownBy(() -> write.accept(context))
+			.withMessageContaining("add 'Wallets#withoutTransaction' to lock.intended.foreign-transaction"));
+		this.application.withPropertyValues("lock.intended.foreign-transaction=Wallets#withoutTransaction")
+			.run(write::accept);
+		assertThat(new JdbcTemplate(this.database).queryForObject("SELECT balance FROM wallet", Integer.class))
+			.isEqualTo(101);
 	}
 
 	@ParameterizedTest

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 import com.baomidou.dynamic.datasource.annotation.DS;
+import org.apache.kafka.clients.producer.MockProducer;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,9 @@ import org.springframework.core.SpringVersion;
 import org.springframework.core.annotation.AliasFor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.kafka.core.ProducerFactory;
+import org.springframework.kafka.mock.MockProducerFactory;
+import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
@@ -359,6 +363,22 @@ class JoinTransactionTests {
 					(caller) -> assertThatExceptionOfType(InvalidLockDefinitionException.class).isThrownBy(deposit::run)
 						.withMessageContainingAll("Stock#take", "another manager", "REQUIRES_NEW"));
 			assertThat(wallets.balance()).isEqualTo(102);
+		});
+	}
+
+	@Test
+	void callerInAKafkaTransactionLetsTheMethodWrite() {
+		MockProducer<String, String> producer = new MockProducer<>();
+		producer.initTransactions();
+		ProducerFactory<String, String> producers = new MockProducerFactory<>((transactional, id) -> producer, "tx");
+		application("memory").run((context) -> {
+			Wallets wallets = context.getBean(Wallets.class);
+			TransactionTemplate kafka = new TransactionTemplate(new KafkaTransactionManager<>(producers));
+			context.getAutowireCapableBeanFactory().initializeBean(kafka, "kafka");
+			kafka.executeWithoutResult((status) -> context.getBean(Own.class).correct(() -> wallets.add(1)));
+			assertThat(wallets.balance()).isEqualTo(101);
+			assertThat(producer.transactionCommitted()).isTrue();
+			assertThat(Wallets.reports(context)).isEmpty();
 		});
 	}
 

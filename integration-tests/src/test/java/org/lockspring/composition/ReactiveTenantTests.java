@@ -397,7 +397,8 @@ class ReactiveTenantTests {
 			};
 			new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(LockAutoConfiguration.class))
 				.withBean(DataSource.class, () -> opaque)
-				.withPropertyValues(LongTtl.PROPERTY, "lock.on-mistake=fail", "lock.jdbc.timeout=1m")
+				.withPropertyValues(LongTtl.PROPERTY, "lock.on-mistake=fail", "lock.jdbc.timeout=1m",
+						"lock.intended.shared-pool=jdbc")
 				.run((context) -> {
 					for (int i = 0; i < 2; i++) {
 						assertThat(Contract.reactive(context, "a", REQUEST.withMode(LockMode.CORRECTNESS), () -> true))

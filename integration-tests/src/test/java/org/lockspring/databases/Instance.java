@@ -68,10 +68,15 @@ final class Instance implements AutoCloseable {
 			.initializers((created) -> ((GenericApplicationContext) created).registerBean("database", type, () -> pool))
 			.properties("spring.main.banner-mode=off", "lock.namespace=" + NAMESPACE, LongTtl.PROPERTY,
 					"lock.efficiency.backend=memory", "lock.correctness.backend=" + backend,
-					"lock.tables.initialize=always", "management.endpoints.web.exposure.include=locks",
+					"lock.tables.initialize=always", sharing(pool), "management.endpoints.web.exposure.include=locks",
 					"management.endpoint.locks.show-keys=always")
 			.properties(properties)
 			.run();
+	}
+
+	/** A test shares its pool only on purpose, with a subclass as {@link #sharedPool}. */
+	private static String sharing(DataSource pool) {
+		return "lock.intended.shared-pool=" + (pool.getClass().isAnonymousClass() ? "jdbc" : "");
 	}
 
 	/** Return a pool that connects on demand. */

@@ -107,17 +107,18 @@ class OpenInViewQueueTests extends DatabaseFixture {
 		HikariDataSource pool = Instance.sharedPool(this.database, 2);
 		pool.setConnectionTimeout(Callers.PATIENCE.dividedBy(2).toMillis());
 		try (Connection otherRequest = pool.getConnection()) {
-			application(pool).withPropertyValues("lock.correctness.backend=jdbc").run((context) -> {
-				String key = newKey();
-				inView(context, (entities) -> {
-					context.getBean(Methods.class).now(key, Methods.NOTHING);
-					assertThat(this.observer.queryForList(
-							"SELECT name FROM lock_entry WHERE name LIKE ? "
-									+ "AND expires_at > EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000",
-							"%{" + key + "}"))
-						.isEmpty();
+			application(pool).withPropertyValues("lock.correctness.backend=jdbc", "lock.intended.shared-pool=jdbc")
+				.run((context) -> {
+					String key = newKey();
+					inView(context, (entities) -> {
+						context.getBean(Methods.class).now(key, Methods.NOTHING);
+						assertThat(this.observer.queryForList(
+								"SELECT name FROM lock_entry WHERE name LIKE ? "
+										+ "AND expires_at > EXTRACT(EPOCH FROM CLOCK_TIMESTAMP()) * 1000000",
+								"%{" + key + "}"))
+							.isEmpty();
+					});
 				});
-			});
 		}
 	}
 

@@ -99,6 +99,8 @@ abstract class EntityLawsContract {
 			EMBEDDED: KEEP RIVAL_CHANGE [ CHANGE_KEPT ]                | refused at flush
 			ELEMENT_MAP: KEEP RIVAL_CHANGE [ CHANGE_KEPT ]             | refused at flush
 			: KEEP RIVAL_REMOVE [ CHANGE_KEPT ]                        | refused at flush
+			NONE: [ CHANGE_OWNER ]                                     | refused after the release
+			NONE: [ CHANGE_OWNER FLUSH ]                               | transparent
 			: FIND BULK_UPDATE [ FIND ]                                | limit: own write, serial
 			: READ ADD_ONE_SIDED ADD [ READ ]                          | limit: own write, serial
 			: FIND BULK_UPDATE CHANGE_OWNER [ ]                        | limit: own write, refused

@@ -12,7 +12,9 @@ import jakarta.persistence.EntityNotFoundException;
 import jakarta.persistence.OptimisticLockException;
 import org.lockspring.LockMode;
 import org.lockspring.carts.Mapping;
+import org.lockspring.internal.report.Risk;
 import org.lockspring.laws.EntityRun.Variant;
+
 import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
@@ -237,7 +239,13 @@ final class EntityPrograms implements ProgramFamily<EntityPrograms.Step> {
 
 	@Override
 	public Verdict check(Program<Step> program) {
-		return new Refusals(application(program.get(Backend.class)).context()).check(Set.of(), () -> judge(program));
+		Refusals refusals = new Refusals(application(program.get(Backend.class)).context());
+		// Without a transaction, the request flushes such a change after the release
+		boolean leavesChange = program.has(View.OPEN_IN_VIEW) && program.has(Boundary.NONE)
+				&& program.under().stream().anyMatch(Step::changes);
+		Verdict verdict = refusals.check(leavesChange ? Set.of(Risk.UNWRITTEN_ENTITY) : Set.of(), () -> judge(program));
+		return (leavesChange && refusals.include(Risk.UNWRITTEN_ENTITY)) ? Verdict.holds("refused after the release")
+				: verdict;
 	}
 
 	private Verdict judge(Program<Step> program) {

@@ -450,7 +450,7 @@ class RedissonDeploymentTests {
 		this.instance.run((context) -> assertThatExceptionOfType(InvalidLockDefinitionException.class)
 			.isThrownBy(() -> locks(context).execute(permit, (lease) -> "ran"))
 			.withMessageContainingAll("does not share permits", "no longer matches",
-					"add 'LockTemplate' to lock.intended.redisson-permits"));
+					"add 'unnamed' to lock.intended.redisson-permits"));
 		this.instance.withPropertyValues("lock.redisson.names=import")
 			.run((context) -> assertThat(locks(context).tryExecute(permit, (lease) -> "ran")).isPresent());
 	}
