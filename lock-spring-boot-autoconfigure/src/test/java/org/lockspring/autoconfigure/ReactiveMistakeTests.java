@@ -102,6 +102,9 @@ class ReactiveMistakeTests {
 	void routerNeedsAnAccessorForTheTenant() {
 		this.router.run((context) -> assertThat(context).getFailure()
 			.hasMessageContainingAll("Reports#write", "ThreadLocalAccessor", "@LockDataSource"));
+		// The tenant may be in Spring Security's context
+		this.router.withPropertyValues("spring.reactor.context-propagation=auto")
+			.run((context) -> assertThat(context).hasNotFailed());
 		ContextRegistry.getInstance().registerThreadLocalAccessor("tenant", new ThreadLocal<String>());
 		try {
 			this.router.run((context) -> assertThat(context.getBean(Reports.class).write().block()).isTrue());

@@ -25,6 +25,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.jdbc.init.DataSourceScriptDatabaseInitializer;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
@@ -79,7 +80,9 @@ public class JdbcLockConfiguration implements AopInfrastructureBean {
 			@LockDataSource ObjectProvider<DataSource> lockDataSource, LockBackends backends,
 			ObjectProvider<LockDefinitionValidator> definitions, Environment environment, Reporter reporter) {
 		return new ReactiveTenantCheck(lockDataSource.getIfAvailable(dataSource::getObject), backends, definitions,
-				"auto".equalsIgnoreCase(environment.getProperty("spring.reactor.context-propagation")), reporter);
+				"auto".equalsIgnoreCase(
+						Binder.get(environment).bind("spring.reactor.context-propagation", String.class).orElse("")),
+				reporter);
 	}
 
 	static class OnLockDataSource extends AnyNestedCondition {
