@@ -44,8 +44,8 @@ class PrivateMemberTests {
 
 	@Test
 	void librariesOfThisSpringBootHaveAllMembers() {
-		// Older versions lack these. ForwardingErrorHandlerTests and RedisCachingTests
-		// cover the newer ones
+		// Older versions lack two members. ForwardingErrorHandlerTests and
+		// RedisCachingTests cover the newer versions
 		assertThat(EnumSet
 			.complementOf(EnumSet.of(PrivateMember.KAFKA_CLEAR_PARTITIONS, PrivateMember.ASYNCHRONOUS_CACHE_WRITES)))
 			.noneMatch(PrivateMember::isMissing);

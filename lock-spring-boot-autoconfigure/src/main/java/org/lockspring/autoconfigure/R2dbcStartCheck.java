@@ -40,7 +40,7 @@ record R2dbcStartCheck(ListableBeanFactory beans, Environment environment, Repor
 
 	@Override
 	public void check(Mistakes mistakes) {
-		// Only now, because a migration tool may expect an empty schema
+		// The table comes last, because a migration tool may expect an empty schema
 		mistakes.ifNone(this::createTable);
 		this.beans.getBeanProvider(LockDefinitionValidator.class).ifAvailable((locked) -> {
 			List<String> methods = Stream

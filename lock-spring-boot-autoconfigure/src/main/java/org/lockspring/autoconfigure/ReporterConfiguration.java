@@ -45,7 +45,7 @@ class ReporterConfiguration implements AopInfrastructureBean {
 					.anyMatch((pattern) -> PatternMatchUtils.simpleMatch(pattern.strip(), name)));
 	}
 
-	/** Registered first, so that the checks precede the library's other last steps. */
+	/** This bean is registered first, so the checks run before any election is set up. */
 	@Bean
 	static StartChecks distributedLockStartChecks(ListableBeanFactory beanFactory) {
 		return new StartChecks(beanFactory);

@@ -69,7 +69,7 @@ public final class Mistakes {
 		this.followUps.forEach(Runnable::run);
 	}
 
-	/** Return the only mistake, or the list. Any other failure may be their effect. */
+	/** Return the only mistake, or the list. Other failures are suppressed. */
 	public RuntimeException failure() {
 		List<InvalidLockDefinitionException> all = List.copyOf(this.found.values());
 		RuntimeException failure = all.isEmpty() ? this.failures.get(0)

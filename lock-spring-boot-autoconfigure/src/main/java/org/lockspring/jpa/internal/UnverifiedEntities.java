@@ -96,7 +96,7 @@ final class UnverifiedEntities implements SessionEventListener {
 
 	/** Note the changes of a critical section, whose transaction may flush them later. */
 	void leaving(LockLease lease) {
-		// The lock has compared them with their rows, and the transaction keeps it
+		// The transaction keeps this lock, which has compared the entities again
 		if (isInTransaction()) {
 			this.unwritten.values().removeIf((change) -> change.key().equals(lease.key()));
 		}

@@ -16,7 +16,8 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Checks the names and the values of the properties at startup.
  *
- * @param namespace that of the locks; {@code null} if they are disabled, or do not exist
+ * @param namespace the locks' namespace; {@code null} if the locks are disabled, or their
+ * beans have failed
  */
 public record PropertyCheck(ConfigurableEnvironment environment, ConfigurableListableBeanFactory beanFactory,
 		@Nullable String namespace, Reporter reporter) implements StartCheck {

@@ -40,7 +40,7 @@ record PropertyValueCheck(Environment environment, Binder binder, Supplier<UsedP
 	/** Neither is a namespace that somebody has chosen. */
 	private static final Set<String> LABELS = Set.of(APPLICATION, "lock.instance-name");
 
-	/** The manual gives zero a meaning for these. */
+	/** The properties for which the manual gives zero a meaning. */
 	private static final Set<String> MAY_BE_ZERO = Set.of("lock.wait-time", "lock.assumptions.interval",
 			"lock.leader.first-election-timeout");
 

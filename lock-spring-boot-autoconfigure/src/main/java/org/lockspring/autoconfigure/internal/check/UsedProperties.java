@@ -39,7 +39,7 @@ final class UsedProperties {
 
 	private final Set<PropertyWords> names = new HashSet<>();
 
-	/** These include the library's own. */
+	/** The names that any bean has bound, including the library's beans. */
 	private final Set<PropertyWords> bound = new HashSet<>();
 
 	/** The application owns every name below these. */

@@ -20,7 +20,7 @@ import org.springframework.util.ClassUtils;
  * Refuses reactive methods that would lock in a router's default database, because their
  * tenant cannot reach the thread that asks for the lock.
  *
- * @param database that of the backend 'jdbc'
+ * @param database the data source of the backend 'jdbc'
  * @param automatic whether Reactor propagates the context automatically
  */
 record ReactiveTenantCheck(DataSource database, LockBackends backends,
