@@ -26,8 +26,8 @@ import org.lockspring.sql.SqlText;
  * @param token the token of the caller
  * @param namespace the origin of the token. A row keeps the namespace of its first claim
  * @param sent whether the token comes from a sender. Its origin is unknown, like that of
- * a row in the namespace {@code none}, so only the numbers are compared. So they are for
- * a row that a test has left, with locks in {@code memory}
+ * a row in the namespace {@code none}, so only the numbers are compared. The same rule
+ * applies to a row from {@code memory}, which a test has left
  * @since 0.1.0
  */
 public record FenceClaim(String resource, FencingToken token, String namespace, boolean sent) {
